@@ -62,8 +62,6 @@ interface Running {
   readonly codec: TokenCodec;
   readonly openMessage: Opener;
   readonly localId: number;
-  /** By the peer's last token. An older release would count a message as a damaged token. */
-  isPeerRelaying: boolean;
   readonly incarnation: string;
   readonly batch: LeaseBatch;
   readonly neighbours: PeerNeighbours;
@@ -102,7 +100,6 @@ export function runHeartbeat(
     codec: createTokenCodec(keys, sender),
     openMessage: createOpener({ ...keys, packetKind: "message" }),
     localId: local.id,
-    isPeerRelaying: false,
     incarnation,
     batch,
     neighbours: new PeerNeighbours(batch, peer.addresses),
@@ -211,7 +208,6 @@ function receiveToken(running: Running, packet: Uint8Array, from: string): void 
   // Multicast may bring back what this process sent itself.
   if (opened.token.incarnation === running.incarnation) return;
   running.tally.noteAccepted();
-  running.isPeerRelaying = opened.isRelaying;
   running.driver.receive(opened.token);
 }
 
@@ -236,7 +232,7 @@ function openPorts(running: Running): HeartbeatPorts {
       if (token.link === 0 && isPeerMissed(running.driver.membership)) neighbours.keep();
     },
     relay: (link, sealed) => {
-      if (running.isPeerRelaying) links.send(link, Buffer.from(sealed, "base64"));
+      links.send(link, Buffer.from(sealed, "base64"));
     },
     noteRefused: (cause) => tally.noteRefused({ cause }),
     report: (line) => {

@@ -21,7 +21,7 @@ export const OCF_STATUS = {
 
 /**
  * A resource agent's answer to "could you start here?", and its form in the messages between the
- * nodes. The status makes a finding of it. Older releases send only the first three members.
+ * nodes. The status makes a finding of it.
  */
 export interface Obstacle {
   /** `blocks`: a start here would fail. `warns`: it would start, but something needs attention. */

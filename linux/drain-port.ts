@@ -73,7 +73,7 @@ export interface RunningDrain extends DrainRequest, Parked {
 export interface AddressEntry extends Partial<Readonly<Record<RuleKind, Rules | undefined>>> {
   /** On the old host, from `migrate_to` until the end of the stop. */
   readonly handover?:
-    | { readonly phase: "prepared" | "heldBack" | "stopping"; readonly atMs: number }
+    | { readonly phase: "prepared" | "stopping"; readonly atMs: number }
     | undefined;
   /** On the old host, from the stop until the core ends the drain. */
   readonly drain?: RunningDrain | undefined;

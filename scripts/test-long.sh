@@ -9,8 +9,8 @@
 #   sim-settings          those of up to two, in every layout, protection and spacing
 #   sim-instant           those of up to two, with the profile instant
 #   sim-triples           those of up to three faults of agents and the witness, and a lasting crash
-#   sim-mixed             faults of agents in a pair with an older release, which is taken from git
-#   sim-releases          where those releases recover from two events, this one has to as well
+#   sim-mixed             faults of agents in a pair with 0.9.0, which is taken from git
+#   sim-releases          where that release recovers from two events, this one has to as well
 #   sim-defects           each planted defect has to be found
 #   sim-calm              60 seeds with calm times between faults, some with watchdogs
 #   upgrade               from the last release, which is built from the history, and back, under

@@ -108,7 +108,6 @@ const PERFORM: { readonly [Kind in EffectKind]: Perform<Kind> } = {
   fence: ({ callId, order }, { fenceDevices }) => fenceDevices.fence(callId, order),
   strike: (effect, { drillFaults }) => drillFaults.strike(effect),
   drain: ({ order }, { drains }) => drains.carryOut(order),
-  countConnections: ({ ips }, { connections }) => connections.count(ips),
   inspectNow: ({ askId }, { inspector }) => inspector.inspectNow(askId),
   lookDeep: ({ lookId, order }, { deepLooks }) => deepLooks.look(lookId, order),
   tryMonitor: ({ askId, order }, { monitorTrials }) => monitorTrials.tryOnce(askId, order),

@@ -22,7 +22,11 @@ import {
   REVISIONS_FOLDER,
   type ToDeployer,
 } from "../core/deployment/index.ts";
-import type { MessagePacket, ResourceNote } from "../core/model/index.ts";
+import {
+  BACKEND_ORDERS_PREFIX,
+  type MessagePacket,
+  type ResourceNote,
+} from "../core/model/index.ts";
 import { withinMs } from "../shell/clock.ts";
 import type { EventLog } from "../shell/event-log.ts";
 import type { OpenRequests } from "../shell/open-requests.ts";
@@ -31,8 +35,6 @@ import { SideChannel } from "./side-channel.ts";
 
 /** Tells the peer that its calls will get no answer. */
 const RESET = "!";
-/** Begins a text with the orders for backends. Release 0.2.0 drops it, as the answer to no call. */
-const ORDERS = '.{"id":0,"json":"","orders":';
 /** The answer to no call: it only starts the peer's `lb-deploy`, while this host's starts too. */
 const WAKE = '.{"id":0,"json":""}';
 const RESTART_MS = 1000;
@@ -106,7 +108,7 @@ export class DeploymentRelay {
 
   /** Sends the orders for backends. They need no `lb-deploy`, and go again with each new ring. */
   sendOrders(orders: readonly BackendOrder[]): void {
-    this.#sendText(`${ORDERS}${JSON.stringify(orders)}}`);
+    this.#sendText(`${BACKEND_ORDERS_PREFIX}${JSON.stringify(orders)}}`);
   }
 
   /** Takes a packet of this channel; false: it is one for the core. */
@@ -136,7 +138,7 @@ export class DeploymentRelay {
 
   #deliver(text: string): void {
     if (text === RESET) this.#reset();
-    else if (text.startsWith(ORDERS))
+    else if (text.startsWith(BACKEND_ORDERS_PREFIX))
       this.#ports.backends((keeper) => keeper.merge(JSON.parse(text.slice(1)).orders));
     else if (this.#start()) this.#tell({ kind: "text", text });
     else setImmediate(() => this.#sendText(RESET));

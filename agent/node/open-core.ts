@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { runCommand } from "../../linux/child-process.ts";
 import type { AddressTable } from "../../linux/kernel-addresses.ts";
-import { listOpenConnections } from "../../resource-agents/ipaddr2/open-connections.ts";
 import {
   type AgentState,
   awaitsRepair,
@@ -173,7 +172,6 @@ export function openCore(
     runner: executor,
     disk: settings.disk,
     drillFaults: openDrillFaults({ ...given, hints: () => parts.hints }),
-    connections: { count: (ips) => void postConnections(parts, ips) },
     drains,
     replies: requests,
     heartbeat: { send: (command) => tellHeartbeat(parts, command) },
@@ -285,11 +283,6 @@ async function listNotes(
   const notes = [deployments, backends].flatMap((part) => part?.listNotes(resource) ?? []);
   const more = settings.boundary.runAsync("renewals", async () => renewals?.listNotes(resource));
   return [...notes, ...((await more) ?? [])];
-}
-
-async function postConnections(parts: NodeParts, ips: readonly string[]): Promise<void> {
-  const count = (await listOpenConnections(ips)).filter(({ kind }) => kind === "client").length;
-  post(parts, { kind: "connectionsCounted", count });
 }
 
 /** Lets other parts act at the end of each turn of the core, when the driver arms its timer. */

@@ -152,7 +152,6 @@ function checkClusterFiles(
     const clusterFiles = read.problems.map(renderProblem).join("; ");
     return { clusterFiles, filesAmiss: { how: "damaged", names: [...new Set(names)] } };
   }
-  // Older peers recognize these two sentences.
   if (read.files.configHash !== inUse.configHash) {
     const clusterFiles =
       "cluster.yaml was changed; to use it, restart both agents with the same file";

@@ -13,10 +13,7 @@ import {
   sendText,
   stepTime,
 } from "../core/messaging/index.ts";
-import type { MessagePacket } from "../core/model/index.ts";
-
-/** No ring has these representatives, so they mark the packets of each channel. */
-const MARKS = { deployments: 0, sites: 253, connections: 255 } as const;
+import { CHANNEL_REPRESENTATIVES, type MessagePacket } from "../core/model/index.ts";
 
 interface SidePorts {
   readonly send: (packet: MessagePacket) => void;
@@ -32,8 +29,8 @@ export class SideChannel {
   #channel: Channel | null = null;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(subject: keyof typeof MARKS, ports: SidePorts) {
-    this.#mark = MARKS[subject];
+  constructor(subject: keyof typeof CHANNEL_REPRESENTATIVES, ports: SidePorts) {
+    this.#mark = CHANNEL_REPRESENTATIVES[subject];
     this.#ports = ports;
   }
 

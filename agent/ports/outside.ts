@@ -43,8 +43,6 @@ export interface OutsidePorts {
   readonly monitorTrials: MonitorTrials;
   readonly fenceDevices: FenceDevices;
   readonly drillFaults: DrillFaults;
-  /** Counts open connections. Each call ends in one `connectionsCounted` event. */
-  readonly connections: { count(ips: readonly string[]): void };
   /** Each change of a drain, ordered or not, ends in a `drainsMeasured` event. */
   readonly drains: { carryOut(order: DrainOrder): void };
   /** Inspects what resources need. Each run ends in one `inspected` event with the last `askId`. */

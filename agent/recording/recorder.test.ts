@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { suite, test } from "mocha";
+import { EXAMPLE_HELLO } from "../../test/support/agent/example-hello.ts";
 import { EXAMPLE_START } from "../../test/support/agent/example-start.ts";
 import { initialAgent, stepAgent } from "../core/agent/index.ts";
 import { applyChanges, stampOf } from "../core/configuration/index.ts";
@@ -129,9 +130,7 @@ suite("recording of an agent", () => {
   test("the event that ends the agent is kept, with the reason", () => {
     const { recorder, step, close, state } = openAgent();
     startPair(step);
-    const [packet] = packetsOf({ kind: "hello" }, 2000);
-    assert.ok(packet !== undefined);
-    const event = { kind: "packetReceived", packet } as const;
+    const event = report(Object({ kind: "ringChanged" }));
     recorder.begin(state(), event, 3);
     assert.throws(() => stepAgent(state(), event, 3));
     recorder.fail("cannot read that");
@@ -276,11 +275,14 @@ suite("secrets in a recording", () => {
       };
       const sent = () => (state().channel?.nextSequence ?? 1) - 1;
       startPair(step);
-      const history = { node: "ip2", resources: [], failcounts: [], attributes: {} };
-      const hello = { memberForMs: 9, wasDc: true, active: [], history, release: "0.4.0" };
-      receive(1, { kind: "hello", stamp: stampOf(next.cib), ...hello });
+      receive(1, { ...EXAMPLE_HELLO, stamp: stampOf(next.cib), memberForMs: 9, wasDc: true });
       while (recorder.work(3)) {}
-      receive(2, { kind: "cib", commitId: 0, cib: next.cib });
+      receive(2, {
+        kind: "cib",
+        commitId: 0,
+        cib: next.cib,
+        notes: { command: "", unconfirmed: null },
+      });
       assert.notEqual(state().adopting, null);
       const files = close();
       assert.match(files.join(), /writeCib/);

@@ -375,7 +375,7 @@ export class ArrivedTexts {
 /** The text of a message with its secrets replaced; the length in bytes stays the same. */
 export function showText(standIns: StandIns, text: string): string {
   const message = parseJson(text);
-  if (message === undefined) return text; // It makes the agent end, and a replay too.
+  if (message === undefined) return text; // The agent drops it, and so does a replay.
   const shown = standIns.replace(message);
   return shown === message ? text : JSON.stringify(shown);
 }

@@ -577,7 +577,7 @@ export function openPeerEvents(
         return;
       }
       const events = readAnswer(reply.files[0]?.text ?? "", performance.now() - askedAt);
-      if (events === null) return; // Its release does not send events.
+      if (events === null) return; // The answer is damaged.
       await withinMs(journal.keep(peer, events), STALL_MS);
       const last = events.at(-1);
       if (last !== undefined) after = eventNumber(last);

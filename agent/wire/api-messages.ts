@@ -26,7 +26,6 @@ import {
   type Form,
   findingOfObstacle,
   hasShape,
-  isReleasedWord,
   makeFinding,
   nullable,
   object,
@@ -207,19 +206,15 @@ export function decodeStatus(message: unknown): ClusterStatus {
     ...one,
     findings: one.findings.map((sent) => decodeReadiness(one.node, sent as ReadinessMessage)),
   }));
-  // Older releases send no severity.
-  const findings = (status.findings ?? []).map(({ severity, ...one }) =>
-    makeFinding(one.code, one.affects, severity ? { ...one, severity } : one),
-  );
+  const findings = (status.findings ?? []).map((one) => makeFinding(one.code, one.affects, one));
   return { ...status, readiness, findings };
 }
 
 function decodeReadiness(node: string, sent: ReadinessMessage): ReadinessMessage {
   const { resource, severity, problem, remedy, code, summary, lookAt, fixKind } = sent;
-  const obstacle = { severity, problem, remedy, summary: summary || problem, onlyShows: !!lookAt };
+  const obstacle = { severity, problem, remedy, summary, onlyShows: !!lookAt };
   const finding = findingOfObstacle(node, resource, obstacle);
-  const guessed = isReleasedWord("forbidden", problem) ? "forbidden" : finding.code;
-  return withReleasedNames({ ...finding, code: code || guessed, ...(fixKind && { fixKind }) });
+  return withReleasedNames({ ...finding, code, ...(fixKind && { fixKind }) });
 }
 
 /** The message of one decision of the scheduler. */

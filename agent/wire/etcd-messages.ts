@@ -4,12 +4,13 @@
  * transaction either carries out all of its writes or none.
  */
 import { asList, asObject, oneLine, parseJson } from "../../base/index.ts";
-import type {
-  NodeName,
-  WitnessAnswer,
-  WitnessQuery,
-  WitnessRecord,
-  WitnessSpace,
+import {
+  CAN_EXPIRE_SUFFIX,
+  type NodeName,
+  type WitnessAnswer,
+  type WitnessQuery,
+  type WitnessRecord,
+  type WitnessSpace,
 } from "../core/model/index.ts";
 
 /** Keys of both nodes' records in the store. */
@@ -133,11 +134,14 @@ export function readEtcdToken(text: string): string | null {
   return typeof token === "string" && token !== "" ? token : null;
 }
 
-/** Not a member of its own: releases up to 0.5.0 compare a record by their own encoding of it. */
-const CAN_EXPIRE = "+expires";
-
 function encodeRecord({ by, life, count, ring, right, canExpire }: WitnessRecord): string {
-  return JSON.stringify({ by, life: canExpire ? life + CAN_EXPIRE : life, count, ring, right });
+  return JSON.stringify({
+    by,
+    life: canExpire ? life + CAN_EXPIRE_SUFFIX : life,
+    count,
+    ring,
+    right,
+  });
 }
 
 /** Null when there is no record; undefined when the text is not a record of this release. */
@@ -147,8 +151,15 @@ function parseRecord(text: string | undefined): WitnessRecord | null | undefined
   const isRight = right === "none" || right === "lease" || right === "sole";
   if (typeof by !== "string" || typeof life !== "string" || !isRight) return undefined;
   if (typeof count !== "number" || typeof ring !== "number") return undefined;
-  if (!life.endsWith(CAN_EXPIRE)) return { by, life, count, ring, right };
-  return { by, life: life.slice(0, -CAN_EXPIRE.length), count, ring, right, canExpire: true };
+  if (!life.endsWith(CAN_EXPIRE_SUFFIX)) return { by, life, count, ring, right };
+  return {
+    by,
+    life: life.slice(0, -CAN_EXPIRE_SUFFIX.length),
+    count,
+    ring,
+    right,
+    canExpire: true,
+  };
 }
 
 function failed(problem: string): WitnessAnswer {

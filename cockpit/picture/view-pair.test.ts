@@ -96,7 +96,7 @@ suite("what the picture says of clients and backends", () => {
     ]);
   });
 
-  test("the status of an older agent has no backends", () => {
+  test("a status without clients has no backends", () => {
     assert.equal(view({}).backends, null);
   });
 });

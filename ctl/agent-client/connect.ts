@@ -27,6 +27,8 @@ import {
   type DrillOrder,
   type FencingRequest,
   isReleasedWord,
+  isReleaseTooOld,
+  OLDEST_PEER,
   type SchedulerInput,
   type ShownFile,
 } from "../../agent/core/model/index.ts";
@@ -79,7 +81,7 @@ export interface Applied {
   readonly decisions: readonly Decision[];
   /**
    * The scheduler's input of a dry run, including the dry run that forecasts a real change. Null
-   * from an agent of an older release.
+   * after a real change without a forecast.
    */
   readonly input: SchedulerInput | null;
 }
@@ -121,7 +123,7 @@ export interface AgentClient {
   testAlerts(id: string): Promise<readonly AlertTest[]>;
   /**
    * Calls `show` with each new status until the agent ends, or hangs, or `signal` is aborted.
-   * `eventsKept` changes when `listEvents` has something new; 0: the agent does not say.
+   * `eventsKept` changes when `listEvents` has something new.
    * With `awaitsQuiet`, the first status also waits until the changes have stopped for a moment.
    */
   watchStatus(show: ShowStatus, signal: AbortSignal, awaitsQuiet?: boolean): Promise<void>;
@@ -161,7 +163,7 @@ export async function connectAgent(
   return {
     isForReaders: socketPath === readingSocket(socketPath),
     getRelease: async () => String((await calls.unary("GetVersion", {}))["release"]),
-    getStatus: async () => decodeStatus((await calls.unary("GetStatus", {}))["status"]),
+    getStatus: async () => readStatus((await calls.unary("GetStatus", {}))["status"]),
     getCib: async () => decodeCib((await calls.unary("GetCib", {}))["cib"]),
     apply: async (changes, options = {}) => {
       const message = { changes: changes.map(encodeChange), by, command, terminal, ...options };
@@ -273,7 +275,9 @@ class Calls {
       signal.addEventListener("abort", () => stream.cancel(), { once: true });
       stream.on("data", (message: ApiMessage) => {
         const { status, eventsKept, isQuiet } = message;
-        show(decodeStatus(status), Number(eventsKept), isQuiet === true);
+        const decoded = decodeStatus(status);
+        if (isReleaseTooOld(decoded.release)) reject(refuseOldAgent(decoded));
+        else show(decoded, Number(eventsKept), isQuiet === true);
       });
       stream.on("end", resolve);
       stream.on("error", (error: ServiceError) => {
@@ -382,4 +386,16 @@ export async function readEvents(
     events.push(...page.events);
     if (!page.hasMore || page.events.length === 0) return events;
   }
+}
+
+function readStatus(message: unknown): ClusterStatus {
+  const status = decodeStatus(message);
+  if (isReleaseTooOld(status.release)) throw refuseOldAgent(status);
+  return status;
+}
+
+/** The status of an agent that is too old lacks members, and might look healthy. */
+function refuseOldAgent({ release }: ClusterStatus): CtlError {
+  const needed = `lbctl needs ${OLDEST_PEER} or later`;
+  return unreachable(`lb-agent on this host runs release ${release}, but ${needed}; restart it`);
 }

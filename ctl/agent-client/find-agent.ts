@@ -15,10 +15,7 @@ export interface FoundAgent {
   readonly state: string;
 }
 
-/**
- * The agent socket that this user may use: the main one, or else the read-only one. An agent of the
- * first release has only the main one.
- */
+/** The agent socket that this user may use: the main one, or else the read-only one. */
 export async function findAgent(socketPath: string): Promise<FoundAgent> {
   const state = await probeSocket(socketPath);
   if (state !== "EACCES") return { socketPath, state };

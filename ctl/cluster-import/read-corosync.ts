@@ -79,7 +79,7 @@ function readTotem(reading: FileReading, totem: CorosyncSection) {
   };
 }
 
-/** The transport. If none is written, corosync 3 uses knet, and earlier releases use multicast. */
+/** The transport. If none is written, corosync 3 uses knet, and earlier versions use multicast. */
 function readTransport(reading: FileReading, totem: CorosyncSection): Transport {
   const { lines } = reading;
   const given = last(reading, totem, "transport");

@@ -88,11 +88,11 @@ export async function askCertificates(
     kind: "certificates",
     resources: servers.map(({ id }) => id),
   };
-  // An agent of release 0.4.0 looks this member up before it looks at the kind.
-  const line = { ...request, resource: "" };
-  const report = await askDeployer<CertificateReport>(join(session.paths.run, DEPLOY_SOCKET), line);
-  if (report?.kind !== "certificates")
-    throw failed("lb-agent on this host has ended or is of an older release; restart it");
+  const report = await askDeployer<CertificateReport>(
+    join(session.paths.run, DEPLOY_SOCKET),
+    request,
+  );
+  if (report?.kind !== "certificates") throw failed("lb-agent on this host has ended; restart it");
   if (report.refusals.length > 0) throw refused(...report.refusals.map(visibleLine));
   return report;
 }

@@ -241,8 +241,7 @@ async function follow(
   const watched = agent.watchStatus((told, eventsKept) => {
     const status = inLines(hideSecrets(told));
     page.show({ events: [], ...page.facts, status, ...configured, lost: null });
-    // An agent of an older release does not count its events: they are read after each change.
-    const wanted = `${status.cibVersion} ${eventsKept || status.nowWallMs}`;
+    const wanted = `${status.cibVersion} ${eventsKept}`;
     newest = wanted;
     reading = reading.then(async () => {
       if (wanted !== newest || wanted === known || isOver) return;
@@ -252,7 +251,7 @@ async function follow(
         if (page.facts !== null) page.show({ ...page.facts, ...configured, events: latest.lines });
         known = wanted;
       } catch (error) {
-        // The end of the agent is noticed by the watch; an old one may have no events.
+        // The end of the agent is noticed by the watch.
         if (!isOver && !(error instanceof CtlError)) throw error;
       }
     });

@@ -13,7 +13,7 @@ export interface NodeRuntime {
   readonly items: readonly RuntimeItem[];
 }
 
-/** Asks the online nodes. One that cannot tell, as under an older release, is left out. */
+/** Asks the online nodes. One that cannot tell is left out. */
 export async function readRuntime(
   agent: Pick<AgentClient, "readFiles">,
   { nodes }: Pick<ClusterStatus, "nodes">,

@@ -85,9 +85,7 @@ export async function whileAside<Result>(
 
 /** Brings the self-tests up to date, by which the DC refuses a drain that would cut connections. */
 async function testHosts(agent: AgentClient): Promise<void> {
-  const { nodes, findings } = await agent.getStatus();
-  // With an older peer, no check runs during another drain.
-  if (findings.some(({ code }) => code === "stepped-aside")) return;
+  const { nodes } = await agent.getStatus();
   const online = nodes.filter(({ isOnline }) => isOnline);
   // If a host cannot be checked now, its last results decide.
   await Promise.allSettled(online.map(({ name }) => agent.inspectNow(name)));
@@ -100,7 +98,7 @@ function describeProgress(node: string, { phase, text, connections }: AsideProgr
   return phase === "draining" ? `${count} left on ${node}` : `${count} cut on ${node}`;
 }
 
-/** Asks the agent why resources are kept as they are; an older agent gives no reasons. */
+/** Asks the agent why resources are kept as they are. */
 export async function askKeepers(agent: AgentClient): Promise<Keepers> {
   const { input } = await agent.apply([], { isDryRun: true });
   if (input === null) return { of: () => "", ofAll: "" };

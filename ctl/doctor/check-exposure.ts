@@ -15,7 +15,7 @@ export interface OpenedPort {
   readonly value: string;
   /** The port that it opens, such as `80/tcp`. */
   readonly need: string;
-  /** True if the command had looked at the operator's rules, as releases after 0.9.0 do. */
+  /** True if the command had looked at the operator's rules before it opened the port. */
   readonly wasChecked: boolean;
 }
 

@@ -1,7 +1,12 @@
 /** Checks of one host: each is a function from its facts to findings. */
 
 import { BlockList, isIPv4 } from "node:net";
-import type { Finding, FixStep, NameValues } from "../../agent/core/model/index.ts";
+import {
+  type Finding,
+  type FixStep,
+  type NameValues,
+  UNCOMPARED_PROGRAM,
+} from "../../agent/core/model/index.ts";
 import { canonicalAddress, findBuiltInServer, SERVER_UNITS } from "../../base/index.ts";
 import type { DoctorFacts, NicLook } from "./doctor-facts.ts";
 import { doctorFinding, renderStep } from "./doctor-finding.ts";
@@ -54,9 +59,8 @@ export function inCluster(
 
 /** Versions and settings that should be the same on both hosts. */
 export function listSettings({ versions, nonlocalBind, nics }: DoctorFacts): NameValues {
-  // Earlier releases do not report nft, and would take it for a difference.
   const here = Object.entries(versions).filter(
-    ([name, version]) => version !== "" && name !== "nft",
+    ([name, version]) => version !== "" && name !== UNCOMPARED_PROGRAM,
   );
   const sizes = nics.map(({ name, mtu }) => [`mtu of ${name}`, String(mtu)]);
   const bind = nonlocalBind === "" ? [] : [["net.ipv4.ip_nonlocal_bind", nonlocalBind]];

@@ -23,11 +23,11 @@ function agentWith(readFiles: Asked["readFiles"]): Asked {
   return { getStatus: async () => ({ ...EXAMPLE_STATUS, nodes, findings: [] }), readFiles };
 }
 
-test("doctor: a node of an older release, and a damaged answer, are told as such", async () => {
-  const older = agentWith(() => Promise.reject(failed("files x: none of them is among those")));
+test("doctor: a refusal and a damaged answer are told as such", async () => {
+  const refusing = agentWith(() => Promise.reject(failed("the node is busy")));
   const damaged = agentWith(async () => [{ name: "", text: "{", problem: "" }]);
   for (const [agent, says] of [
-    [older, /its release does not have lbctl doctor/],
+    [refusing, /the node is busy/],
     [damaged, /its release uses a different report format/],
   ] as const) {
     const { findings } = await examineByAgent(agent, OWN);

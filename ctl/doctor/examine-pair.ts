@@ -6,7 +6,6 @@ import {
   DOCTOR_FILE,
   type Finding,
   hasShape,
-  isReleasedWord,
   type ResourceStatus,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
@@ -172,9 +171,7 @@ export async function askPeer(agent: Asked, node: string): Promise<AccessReport 
     return hasShape(SITE_ACCESS, access) ? { ...report, access } : report;
   } catch (error) {
     if (!(error instanceof CtlError)) throw error;
-    return isReleasedWord("unknown-files", error.message)
-      ? "its release does not have lbctl doctor"
-      : error.lines.join("; ");
+    return error.lines.join("; ");
   }
 }
 

@@ -288,9 +288,8 @@ export const MEASURE_MS = 10_000;
 const PART_MAX_MS = 5000;
 /** Ticks for which a process keeps sending after both sides have all results. */
 const LINGER_TICKS = 10;
-/** With the rest of its packet, a part fits a path of 1280 bytes. Older releases send 600. */
+/** With the rest of its packet, a part fits a path of 1280 bytes. */
 const PART_CHARACTERS = 480;
-const PART_ACCEPTED_CHARACTERS = 600;
 const PARTS_MAX = 100;
 const SAMPLES_MAX = 400;
 /** This many packets from an lb-agent end the wait for a doctor. */
@@ -530,7 +529,7 @@ function withPart(
   { number, total, text }: NonNullable<Packet["part"]>,
 ): ReadonlyMap<number, string> {
   if (total > PARTS_MAX || number >= total || theirs.has(number)) return theirs;
-  if (text.length > PART_ACCEPTED_CHARACTERS) return theirs;
+  if (text.length > PART_CHARACTERS) return theirs;
   return new Map([...theirs, [number, text]]);
 }
 

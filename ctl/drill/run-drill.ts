@@ -11,7 +11,6 @@ import {
   type DrillScenario,
   HOST_CRASH,
   isAddressAgent,
-  isReleasedWord,
   WITHOUT_END_MS,
   withoutAdvice,
   withoutNumber,
@@ -87,7 +86,7 @@ async function strikeAndMeasure(
   const { plan, url, by, tell } = run;
   const { scenario, node, from, promisedMs } = plan;
   const id = randomUUID();
-  const order = (to: string, wanted: DrillOrder): Promise<string> => give(agent, to, wanted);
+  const order = (to: string, wanted: DrillOrder): Promise<string> => agent.drill(to, wanted);
   const goOn = (): Promise<string> => order(from, { kind: "goOn", id });
   const beganAt = Date.now();
   await order(from, { kind: "begin", id, scenario, by, promisedMs });
@@ -124,18 +123,6 @@ async function strikeAndMeasure(
     isKept: isServed && problem === "",
     problem,
   };
-}
-
-/** Gives an order to a node; returns the phase of the drill. */
-async function give(agent: DrillAgent, node: string, order: DrillOrder): Promise<string> {
-  try {
-    return await agent.drill(node, order);
-  } catch (error) {
-    if (error instanceof CtlError && isReleasedWord("unknown-drill", error.message)) {
-      throw failed(`${node} runs an older release, which does not support drills; update it`);
-    }
-    throw error;
-  }
 }
 
 function ignoreRefusal(error: unknown): void {

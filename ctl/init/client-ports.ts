@@ -25,7 +25,7 @@ import {
 } from "../firewall/site-access.ts";
 import { type InitStep, type Note, planZones, SERVICES, WEB_PORTS } from "./plan-steps.ts";
 
-/** Ends the key of a step that opens ports for clients. Release 0.9.0 had one step for a zone. */
+/** Ends the key of a step that opens ports for clients. A record may have one step for a zone. */
 const FOR_CLIENTS = " for clients";
 
 /** This host, as its clients meet it. */

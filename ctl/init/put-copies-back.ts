@@ -28,7 +28,7 @@ export function putCopiesBack(call: Call, words: readonly string[]): void {
       kept.length > 0
         ? []
         : `${visibleLine(word)}: expected a folder of copies that a command has named, in ` +
-          `${paths.lib}; those of release 0.9.0 and older have to be copied by hand`,
+          `${paths.lib}; other copies have to be copied by hand`,
     ),
   );
   const keptFolder = nameKeptFolder(paths, "put-back");

@@ -69,7 +69,7 @@ export async function examineAccess(paths: Paths) {
 
 /**
  * Throws if the joining host has an outdated description of this host's firewall. `digest` is
- * that of its join secret; undefined: that secret or its program is of release 0.9.0 or older.
+ * that of its join secret; undefined: that secret or its program does not describe firewalls.
  */
 export async function confirmAccess(paths: Paths, digest: string | undefined): Promise<void> {
   if (digest === ANY_ACCESS) return;

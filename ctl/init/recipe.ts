@@ -51,7 +51,7 @@ export const SERVER = object({
   needs: list(object({ file: TEXT, package: TEXT })),
   /** More paths that a deployment copies: certificates, targets of links, matches of patterns. */
   certificates: list(TEXT),
-  /** TCP ports for clients. Release 0.9.0 opens those of a join secret to everybody. */
+  /** TCP ports for clients. `oldest-peer.ts` says how the oldest peer treats them. */
   ports: list(COUNT),
   /** True if it listens on a virtual address by number. */
   bindsAddress: FLAG,
@@ -92,7 +92,7 @@ const RENEWAL_NEEDS = object({
   ownStarters: list(TEXT),
 });
 
-/** What releases up to 0.7.0 do not know. They refuse an unknown member of the other parts. */
+/** A part of its own, because a reader refuses an unknown member in the other parts. */
 const LATER_NEEDS = object({ udpPorts: list(COUNT) });
 
 export type RenewalNeeds = ValueOf<typeof RENEWAL_NEEDS>;
@@ -101,14 +101,14 @@ export type ServerRecipe = ValueOf<typeof SERVER>;
 export type AddressRecipe = ValueOf<typeof ADDRESS>;
 export type Recipe = ValueOf<typeof RECIPE> &
   Partial<ValueOf<typeof LATER_NEEDS>> & {
-    /** Who reaches the first host. Absent in the secrets of releases up to 0.9.0. */
+    /** Who reaches the first host. Absent in a secret of the oldest peer. */
     readonly access?: SiteAccess;
   };
 
 const RECIPE_MAX_BYTES = 262_144;
 const CHECKSUM_DIGITS = 8;
 
-/** `lbctl cluster join` ignores what follows the token, and older releases the later parts. */
+/** `lbctl cluster join` ignores what follows the token, and a reader any unknown part. */
 export function encodeJoinLine(
   texts: ClusterTexts,
   { udpPorts = [], access, ...recipe }: Recipe,

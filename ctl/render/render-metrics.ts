@@ -263,7 +263,7 @@ function describe(type: Metric<Facts>["type"], name: string, help: string, read:
   return { name: `lb_cluster_${name}`, type, help, read: readKnown };
 }
 
-/** A counter of the heartbeats, divided by `per`; an older release does not have all of them. */
+/** A counter of the heartbeats, divided by `per`; nothing before they have reported. */
 function measured(
   counters: ClusterStatus["counters"],
   name: keyof HeartbeatCounters,

@@ -14,7 +14,7 @@ export interface Period {
 
 const LOG_NAME = /^agent\d*\.log$/;
 const RECORDING_NAME = /^recording-(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d\.\d+Z)\.rec$/;
-const LEFT_OUT = "An earlier release made this recording. It may hold a password or a webhook.\n";
+const LEFT_OUT = "This recording was made without a filter. It may hold a password or a webhook.\n";
 /** A place in one of our programs, as a stack trace gives it. */
 const STACK_FRAME = /\blb-[a-z-]+\.cjs:\d+:\d+/g;
 

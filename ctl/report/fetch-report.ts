@@ -1,6 +1,6 @@
 /** Gets the archive that a node has made of its own part of a report. */
 import { appendFileSync } from "node:fs";
-import { isReleasedWord, reportPartName } from "../../agent/core/model/index.ts";
+import { reportPartName } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError, orError } from "../ctl-error.ts";
 import type { Period } from "./copy-logs.ts";
@@ -17,11 +17,7 @@ export async function fetchReport(
   for (let number = 0; number < PARTS_MAX; number++) {
     const name = reportPartName({ number, sinceMs, untilMs });
     const files = await orError(agent.readFiles(node, [name]));
-    if (files instanceof CtlError) {
-      return isReleasedWord("unknown-files", files.message)
-        ? "its release cannot create reports"
-        : files.message;
-    }
+    if (files instanceof CtlError) return files.message;
     const [part] = files;
     if (part === undefined || part.problem !== "") return part?.problem ?? "no answer";
     if (part.text === "") return number === 0 ? "an empty answer" : "";

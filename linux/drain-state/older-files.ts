@@ -39,8 +39,7 @@ export function readOlderFiles(runFolder: string, resource?: string) {
       const rules = { spec: null, ip: "", table: `${family} ${table}`, atMs };
       add(key, { [family === "inet" ? "tunnel" : kind]: rules });
     } else if (prefix === "handover" && suffix !== "-drain") {
-      const waiting = names.includes(`${name}-drain`) ? "heldBack" : "prepared";
-      add(key, { handover: { phase: suffix === "-begun" ? "stopping" : waiting, atMs } });
+      add(key, { handover: { phase: suffix === "-begun" ? "stopping" : "prepared", atMs } });
     }
   }
   const { draining, forwarding, reserved } = resource ? NOTHING : readFirstFormat(runFolder);

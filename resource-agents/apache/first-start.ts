@@ -27,7 +27,7 @@ export async function describeAfterFirstStart(
   isRefusalKept = false,
 ): Promise<Server> {
   const server = await describeServer(context, settings, isRefusalKept);
-  // httpd reports its configuration without the files. Older releases of it refuse to.
+  // httpd reports its configuration without the files. Old versions of httpd refuse to.
   const pairs = server.config?.facts.certificatePairs;
   const isNeeded = pairs?.some(({ certificateFile }) => certificateFile === CERTIFICATE) ?? true;
   if (wasMade || !isNeeded || server.isLate) return server;

@@ -19,7 +19,7 @@ import {
 import { sinceBootMs } from "../../linux/drain-state/index.ts";
 import type { ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { addRules, entryOf, removeRules, updateEntry } from "./drain-entry.ts";
-import { heldBackMsOf, reportForwarding, waitForConnections } from "./waiting-stop.ts";
+import { reportForwarding, waitForConnections } from "./waiting-stop.ts";
 
 /** Time after which a migration counts as over: a stop is then a plain one again. */
 const MARK_VALID_MS = 120_000;
@@ -42,8 +42,7 @@ interface Leaving {
 
 /** The source notes that its next stop is the end of a planned move. */
 export function markHandover(context: ResourceAgentContext): void {
-  const phase = heldBackMsOf(context) > 0 ? "heldBack" : "prepared";
-  updateEntry(context, { handover: { phase, atMs: sinceBootMs() } });
+  updateEntry(context, { handover: { phase: "prepared", atMs: sinceBootMs() } });
 }
 
 /** Time for connections to finish in the background after this move; null: the stop waits. */
@@ -55,13 +54,13 @@ export function drainLimitOf({ meta, drains }: ResourceAgentContext): number | n
 /** Time for which the target's rules have to last; 0: open connections are cut. */
 export function forwardingMsOf(context: ResourceAgentContext, handoverMs: number): number {
   const limitMs = drainLimitOf(context);
-  if (limitMs === null) return handoverMs + heldBackMsOf(context);
+  if (limitMs === null) return handoverMs;
   return limitMs === 0 ? 0 : limitMs + FORWARDING_MARGIN_MS;
 }
 
 /** True if an operator expects lasting connections to survive this move. */
 export function keepsLasting(context: ResourceAgentContext): boolean {
-  return heldBackMsOf(context) > 0 || (drainLimitOf(context) ?? 0) > 1000 * HANDOVER_DEFAULT_S;
+  return (drainLimitOf(context) ?? 0) > 1000 * HANDOVER_DEFAULT_S;
 }
 
 /** The target leaves its rules to the daemon, which removes them when the drain has ended. */

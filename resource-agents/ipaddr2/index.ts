@@ -54,7 +54,6 @@ import {
 import { findPlace, type Place, readLinkRoutes, recallOwnIp } from "./place.ts";
 import { checkCopies, checkReadiness, checkRoute, listCompared } from "./readiness.ts";
 import { findCloneProblem, type IpSettings, readIpSettings } from "./settings.ts";
-import { giveUpHeldStop, heldBackMsOf, isStopHeldBack } from "./waiting-stop.ts";
 
 /** Time that another owner of the address has to answer before a start. */
 const OWNER_WAIT_MS = 20;
@@ -107,8 +106,7 @@ export const IPADDR2_AGENT: ResourceAgent = {
       return [...findings, ...checkPath(context, result.settings, place.request)];
     const isHeldAfterMove = async (): Promise<boolean> => {
       await context.wait(Math.min(result.settings.handoverMs, HANDOVER_WAIT_MAX_MS) + MOVE_MS);
-      // The source of a drain keeps it for longer, and does not answer for it.
-      return !isStopHeldBack(context) && (await heldAddresses(context, result.settings)).length > 0;
+      return (await heldAddresses(context, result.settings)).length > 0;
     };
     const own = { isHeld: held.length > 0, isHeldAfterMove };
     // An interface that is down has no routes; an address outside the subnets brings its own.
@@ -178,11 +176,10 @@ async function migrateTo(
   const found = await monitor(context, settings);
   const isCut = forwardingMsOf(context, settings.handoverMs) === 0;
   if (found.status !== OCF_STATUS.ok || isCut) return found;
-  const forMs = settings.handoverMs + heldBackMsOf(context);
   markHandover(context);
-  const { ip, nic } = settings;
+  const { ip, nic, handoverMs: forMs } = settings;
   if (keepsLasting(context)) await context.drains?.prepare(ip);
-  // This is no failure: the stop tries again, and reports it. With a reason it is not held back.
+  // This is no failure: the stop tries again, and reports it.
   const problem = await (isOnSegment(settings)
     ? fallSilent(context, { ip, nic, forMs, isWithTarget: true })
     : prepareSource(context, settings));
@@ -406,10 +403,6 @@ async function monitor(
     const request = ranked(context, settings, place.request);
     const problem = await context.addresses.hold(request, { lease: true });
     if (problem !== null) return failed(OCF_STATUS.error, problem);
-  }
-  if (isStopHeldBack(context)) {
-    if (!context.isProbe) return SUCCEEDED;
-    await giveUpHeldStop(context);
   }
   await clearHandover(context, { olderThanMs: settings.handoverMs });
   if (!context.isProbe && place.kind === "place") {

@@ -16,7 +16,7 @@ import { inRounds } from "../../linux/in-rounds.ts";
 import { parseJsonRecords } from "../../linux/json-records.ts";
 import type { AddressRequest, KernelAddress } from "../../linux/kernel-addresses.ts";
 import { blocks, ONLY_SHOWS, warns } from "../../linux/obstacles.ts";
-import { type ComparedItem, NOT_KNOWN, type ResourceAgentContext } from "../contract.ts";
+import type { ComparedItem, ResourceAgentContext } from "../contract.ts";
 import { explainNetmask, type Place } from "./place.ts";
 import type { IpSettings } from "./settings.ts";
 
@@ -123,9 +123,7 @@ export function listCompared(settings: IpSettings, place: Place): ComparedItem[]
     // Interfaces may have different names on the two hosts: the name says what it is for.
     return sysctl(`net.ipv4.conf.(interface of ${ip}).${name}`, String(largest));
   });
-  // A start sets this one. It stays listed because earlier releases compare it.
-  const promotes = sysctl(`net.ipv4.conf.(interface of ${ip}).promote_secondaries`, NOT_KNOWN);
-  return [...items, ...ofNic, promotes].flat();
+  return [...items, ...ofNic].flat();
 }
 
 export function missingAnnouncer(program: "arping" | "ndptool"): Obstacle {

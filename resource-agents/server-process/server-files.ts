@@ -53,7 +53,7 @@ export interface ServerNeeds {
   readonly gapMs: number;
   /** Paths behind a login, and paths whose rate limit leaves no room for probes. */
   readonly closedPaths: readonly { readonly path: string; readonly why: "login" | "limit" }[];
-  /** The names of its virtual hosts. Release 0.3.0 sends none of the members from here on. */
+  /** The names of its virtual hosts. */
   readonly sites?: readonly string[];
   /** Folders for logs, caches and sockets, which it does not create itself. */
   readonly folders?: readonly string[];
@@ -61,7 +61,7 @@ export interface ServerNeeds {
   readonly variableRoots?: readonly string[];
   /** True if it caches responses, so that two hosts may serve different versions of a page. */
   readonly hasCache?: boolean;
-  /** Absent up to release 0.7.0, and where the server's files are not parsed. */
+  /** Absent where the server's files are not parsed. */
   readonly siteRoots?: readonly SiteRoots[];
 }
 

@@ -47,13 +47,6 @@ export const DEFECTS_OF_A_CUT_OFF_HOST: readonly Defect[] = [
     scenario: "standby-loses-its-uplink",
   },
   {
-    name: "a new agent takes its peer for an old release",
-    file: "agent/state/takeover-part.ts",
-    right: "peerKnowsUnheard: true",
-    wrong: "peerKnowsUnheard: false",
-    scenario: "standby-boots-into-a-cut",
-  },
-  {
     name: "an isolated host claims the takeover",
     file: "agent/queries/claim.ts",
     right: " || isIsolated(state, now)",

@@ -222,7 +222,7 @@ suite("a witness backs fencing", () => {
     assert.ok(servesWithin(sim, active, 6000));
   });
 
-  test("a peer that came back and was lost before its hello may be of an older release", () => {
+  test("a peer that came back and was lost before its hello may have other properties", () => {
     const { sim, active, standby } = settled([FENCE_DEVICE], WITNESS);
     const cutTokens = (by: 1 | -1) => sim.hosts.map(({ side }) => sim.cutTokens(side, by));
     sim.fenceDevice.mood = "fails";
@@ -267,11 +267,6 @@ suite("a witness backs fencing", () => {
   const without: Readonly<Record<string, () => ReturnType<typeof settled>>> = {
     "in a cluster without the property": () => settled([FENCE_DEVICE, off], WITNESS),
     "by a gateway": () => settled([FENCE_DEVICE], { witness: "gateway" }),
-    "from a node of an older release, which would not let go": () => {
-      const pair = settled([FENCE_DEVICE], WITNESS);
-      Reflect.deleteProperty(pair.standby.agent?.state().meeting.peerHello ?? {}, "backsFencing");
-      return pair;
-    },
   };
   for (const [name, begin] of Object.entries(without)) {
     test(`nothing is taken over ${name}, and the status says so`, () => {

@@ -1,38 +1,28 @@
-// Compares this release with older ones, whose cores come from the history of the repository.
+// Compares this release with the oldest peer, whose core comes from the history of the repository.
 //
-//   sim-mixed     Faults of agents and guards, with the older release on either host. A mixed pair
-//                 may break no rule that a pair of that release keeps, and have no longer outage.
-//   sim-releases  All pairs of events. Where a pair of the older release serves again by itself,
-//                 and breaks no rule, this release has to as well.
+//   sim-mixed     Faults of agents and guards, with that release on either host. A mixed pair may
+//                 break no rule that a pair of that release keeps, and have no longer outage. In
+//                 all scenarios, each message of that release has to have its shape.
+//   sim-releases  All pairs of events. Where a pair of that release serves again by itself, and
+//                 breaks no rule, this release has to as well.
 
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { build } from "esbuild";
+import { OLDEST_PEER } from "../../agent/core/model/index.ts";
 import { messageOf } from "../../base/index.ts";
 import { playScenario } from "./scenario-script.ts";
 import { listScenarios } from "./search.ts";
+import { MALFORMED_RULE } from "./simulation.ts";
 import type { AgentProcess } from "./world/agent-process.ts";
 import type { Side } from "./world/network.ts";
 
-const RELEASES = {
-  "0.9.0": "df674357",
-  "0.8.0": "85cacd08",
-  "0.7.0": "7c312d45",
-  "0.6.0": "7c47e93a",
-  "0.5.0": "b419b3c2",
-  "0.4.0": "95316526",
-  "0.3.0": "f7565553",
-};
+const COMMIT = "df674357";
 /** The releases roll different dice, so a hang may be noticed one ping later. */
 const CHANCE_MS = 1100;
-/**
- * With a witness, a node outwaits a restart of its peer, and 0.3.0 does not:
- * docs/develop/witness-and-fencing.md#the-witness.
- */
-const RESTART_GRACE_MS = 5000;
 
 interface Release {
   readonly name: string;
@@ -40,17 +30,23 @@ interface Release {
 }
 
 /** The simulated processes of a release, with its core. They run on today's hosts. */
-async function loadRelease([name, commit]: readonly [string, string]): Promise<Release> {
+async function loadRelease(): Promise<Release> {
   const folder = mkdtempSync(join(tmpdir(), "lb-mixed-"));
   try {
     const [archive, outfile] = [join(folder, "sources.tar"), join(folder, "agent.cjs")];
     const sources = ["agent", "base", "resource-agents", "test/sim"];
-    execFileSync("git", ["archive", "-o", archive, commit, ...sources]);
+    execFileSync("git", ["archive", "-o", archive, COMMIT, ...sources]);
     execFileSync("tar", ["-xf", archive, "-C", folder]);
-    const entryPoints = [join(folder, "test/sim/world/agent-process.ts")];
+    const entry = join(folder, "test/sim/world/agent-process.ts");
+    // Its simulator reports a release that is refused, and calls a filter that is gone.
+    const text = readFileSync(entry, "utf8")
+      .replace('release: "0.1.0"', `release: "${OLDEST_PEER}"`)
+      .replace("this.#ports.host.drains.asReceived(sent)", "sent");
+    writeFileSync(entry, text);
+    const entryPoints = [entry];
     const nodePaths = ["node_modules"];
     await build({ entryPoints, outfile, nodePaths, bundle: true, platform: "node" });
-    return { name, program: createRequire(outfile)(outfile).AgentProcess };
+    return { name: OLDEST_PEER, program: createRequire(outfile)(outfile).AgentProcess };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -110,9 +106,7 @@ class Comparison {
 function compareMixed(text: string, comparison: Comparison): void {
   const { release } = comparison;
   const before = comparison.playOlderPair(text);
-  const mayOutwait =
-    release.name === "0.3.0" && /with a witness/.test(text) && /hang agent/.test(text);
-  const limitMs = before.downMs + CHANCE_MS + (mayOutwait ? RESTART_GRACE_MS : 0);
+  const limitMs = before.downMs + CHANCE_MS;
   for (const side of [0, 1] as const) {
     const { rule, downMs } = play(text, release, [side]);
     if (rule === null ? downMs <= limitMs : rule === before.rule) continue;
@@ -121,31 +115,40 @@ function compareMixed(text: string, comparison: Comparison): void {
   }
 }
 
-function compareRecovery(scenario: string, comparisons: readonly Comparison[]): void {
+function compareRecovery(scenario: string, comparison: Comparison): void {
   const wait = "> wait up to 45 s for service\n";
   const text = scenario
     .replaceAll("> await service\n", wait)
     .replace("> recover", `${wait}> recover`);
   const { rule, served } = play(text, null);
   if (rule === null && served.every(Boolean)) return;
-  for (const comparison of comparisons) {
-    const before = comparison.playOlderPair(text);
-    const at = before.served.findIndex((wasServed, place) => wasServed && !served[place]);
-    if (at >= 0) comparison.fail(`serves at wait ${at + 1}; today: ${rule ?? "an outage"}`, text);
+  const before = comparison.playOlderPair(text);
+  const at = before.served.findIndex((wasServed, place) => wasServed && !served[place]);
+  if (at >= 0) comparison.fail(`serves at wait ${at + 1}; today: ${rule ?? "an outage"}`, text);
+}
+
+/** Scenarios expect today's behaviour, so only their faults and commands are played. */
+function checkMessages(comparison: Comparison): void {
+  const folder = "test/sim/scenarios";
+  const names = readdirSync(folder).filter((name) => name.endsWith(".txt"));
+  for (const name of names) {
+    const text = readFileSync(join(folder, name), "utf8").replaceAll(/^> expect .*\n/gm, "");
+    for (const side of [0, 1] as const) {
+      const { rule } = play(text, comparison.release, [side]);
+      if (rule?.includes(MALFORMED_RULE)) comparison.fail(`on ${"ab"[side]}: ${rule}`, name);
+    }
   }
+  console.log(`${names.length} scenarios`);
 }
 
 async function main([mode, only]: readonly string[]): Promise<void> {
-  const releases = await Promise.all(Object.entries(RELEASES).map(loadRelease));
-  const comparisons = releases.map((release) => new Comparison(release));
+  const comparison = new Comparison(await loadRelease());
   const isMixed = mode !== "sim-releases";
+  if (isMixed) checkMessages(comparison);
   const texts = listPairs(only ?? (isMixed ? "agent|heartbeat" : ""));
-  for (const text of texts) {
-    if (isMixed) for (const comparison of comparisons) compareMixed(text, comparison);
-    else compareRecovery(text, comparisons);
-  }
+  for (const text of texts) (isMixed ? compareMixed : compareRecovery)(text, comparison);
   console.log(`${texts.length} sequences`);
-  for (const comparison of comparisons) comparison.end();
+  comparison.end();
 }
 
 main(process.argv.slice(2)).catch((error: unknown) => {

@@ -406,12 +406,6 @@ const COMMANDS: readonly Command[] = [
     },
   },
   {
-    form: /^the peer cannot drain in the background$/,
-    run: ({ hosts }) => {
-      for (const { drains } of hosts) drains.hasOlderPeer = true;
-    },
-  },
-  {
     form: /^clients of (a|b) (download|retransmit|vanish|send seldom)$/,
     run: ({ hosts, timeline }, [node, clients = ""]) => {
       const [old, next] = [hosts[sideOf(node)].drains, hosts[node === "a" ? 1 : 0].drains];

@@ -16,7 +16,7 @@ interface SearchEvent {
 
 const [WITNESS, DEVICE] = [", with a witness", ", with a fence device"];
 
-/** As in a new cluster. Older releases refuse it. */
+/** As in a new cluster. */
 const PROMISE_TIMES_OUT = "ask a: property witness-promise-timeout is 20s";
 
 /** Host a has the address at first. Sequences of these get every protection and spacing. */

@@ -24,6 +24,7 @@ import { ServiceJudge } from "./judge/service.ts";
 import { SparedOwner } from "./judge/spared-owner.ts";
 import { Tally } from "./judge/tally.ts";
 import { Unattended } from "./judge/unattended.ts";
+import { Violation } from "./judge/violation.ts";
 import { Trace } from "./trace.ts";
 import { AgentProcess } from "./world/agent-process.ts";
 import { FenceDevice } from "./world/fence-device.ts";
@@ -66,6 +67,9 @@ export const TWO_NODE: QuorumConfig = {
   waitsForAll: false,
   aloneAfterMs: 5000,
 };
+
+/** No simulated fault damages a message, so a refused one means that its shape is wrong. */
+export const MALFORMED_RULE = "every message has its shape";
 
 /** A run: the world, and the faults that a test or a seed brings over it. */
 export class Simulation {
@@ -402,6 +406,9 @@ export class Simulation {
             this.checks.noteJudged(where, String(fields["resource"]), String(fields["verdict"]));
           }
           this.write(where.name, [event, ...renderFields(event, fields)].join(" "));
+          if (event === "messageMalformed") {
+            throw new Violation(`${MALFORMED_RULE}: ${fields["problem"]}`, this.timeline.nowMs);
+          }
           this.onEvent?.(where.name, event, fields);
           this.service.noteLog(event, fields);
         },

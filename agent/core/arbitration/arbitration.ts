@@ -191,7 +191,6 @@ export function noteLoss(state: Arbitration, facts: LossFacts, now: Instant): Ar
     case "ownAgentHung":
     case "leftWithAddresses":
     case "agentDownWithServers":
-    case "agentDownUnprobed":
     case "releasedBeforeFencing":
       return lost;
     default:

@@ -58,7 +58,6 @@ suite("restoring an address", () => {
     ["before the ARP check", released({ attempt: NO_ATTEMPT }), "release noHoldOff"],
     ["that the peer names", released({}, { holds: [ip] }), "release heldElsewhere"],
     ["without a server", released({ isServerDown: true }), "release serverDown"],
-    ["beside 0.3.0", released({ isPeerOlder: true }), "release olderPeer"],
   ] as const) {
     test(`${when}: ${expected}`, () => {
       const { action, reason } = decideAddresses(state, null, NOW);

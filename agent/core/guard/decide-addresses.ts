@@ -28,7 +28,6 @@ export const REASONS = {
   stopped: "the node is being stopped",
   needsAgent: "this host may not serve without an agent",
   accepted: "the peer has accepted it",
-  olderPeer: "the peer runs 0.3.0 or older",
   witnessExpired: "the witness no longer allows it here",
   gaveWay: "the peer takes over, and does not hear this node",
   evicted: "the peer went on without this node",
@@ -132,9 +131,8 @@ function decideHeld(state: Guard, mode: UnattendedMode, now: Instant): Verdict {
 
 /** Decides for a guard that has offered its addresses to the peer. The first match wins. */
 function decideOffered(state: Guard, now: Instant): Verdict {
-  const { mayKeep, peer, isPeerOlder, attempt } = state.fallback;
+  const { mayKeep, peer, attempt } = state.fallback;
   if (peer.offerState === "accepts") return releaseAll(state, "accepted");
-  if (isPeerOlder) return releaseAll(state, "olderPeer");
   if (!mayKeep) return releaseAll(state, "needsAgent");
   if (isRemovalDue(state, now) || isEchoVoided(state, now)) {
     return releaseAll(state, "witnessExpired");
@@ -176,12 +174,11 @@ function isPeerHoldingOff({ fallback: { peer } }: Guard, now: Instant): boolean 
 
 /** Returns why missing addresses cannot be restored whatever a probe finds, or null if they can. */
 export function findRestoreObstacle(state: Guard): Reason | null {
-  const { peer, isPeerFenced, isPeerOlder, isServerDown, mayKeep } = state.fallback;
+  const { peer, isPeerFenced, isServerDown, mayKeep } = state.fallback;
   if (!mayKeep) return "needsAgent";
   if (listMissing(state).some(({ place }) => peer.holds.includes(place.ip))) return "heldElsewhere";
   if (isServerDown) return "serverDown";
   if (isPeerFenced) return null;
-  if (isPeerOlder) return "olderPeer";
   if (!peer.isLive) return "peerSilent";
   // The peer's newer configuration may disable the address, and no agent is running to check that.
   return peer.isUnwell && peer.hasNewerCib ? "newerConfiguration" : null;

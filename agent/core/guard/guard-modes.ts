@@ -40,7 +40,7 @@ export function outlivesAgent(state: Guard): boolean {
 }
 
 function mayRunUnattended({ fallback, feeding, isLeaving }: Guard): boolean {
-  return fallback.mayKeep && !fallback.isPeerOlder && feeding === "off" && !isLeaving;
+  return fallback.mayKeep && feeding === "off" && !isLeaving;
 }
 
 /**
@@ -134,8 +134,7 @@ export function reportExpiry(state: Guard, now: Instant): GuardStep {
 /** Stores the facts from the peer's last token. A peer that is heard no longer counts as fenced. */
 export function notePeer(state: Guard, peer: PeerGuardView): Guard {
   if (peer.offerState === "silent") return withFallback(state, { peer });
-  const isPeerOlder = peer.offerState === "older";
-  return withFallback(state, { peer, isPeerOlder, isPeerFenced: false });
+  return withFallback(state, { peer, isPeerFenced: false });
 }
 
 /** Records whether all server ports are closed. This is ignored while the agent works. */

@@ -19,7 +19,7 @@ export function recordOf(state: Guard): OwnershipRecord {
   const addresses = holdings
     .filter(({ place }) => !isUnmanaged(state, place))
     .map((holding) => recordAddress(state, holding));
-  const { isPeerOlder, restorable, cloned, isPeerFenced, wasRestored, decision } = fallback;
+  const { restorable, cloned, isPeerFenced, wasRestored, decision } = fallback;
   const missing = fallback.mode.name === "attended" ? [] : listMissing(state);
   const isBound = fallback.holdOff !== null;
   return {
@@ -27,7 +27,6 @@ export function recordOf(state: Guard): OwnershipRecord {
     unmanaged: state.unmanaged,
     keeping: describeKeeping(state),
     right: state.gate.granted,
-    isPeerOlder,
     tookOver: owning.tookOver === true,
     ...(typeof owning.tookOver === "string" && { unheard: owning.tookOver }),
     restoring: { restorable, cloned, isPeerFenced, wasRestored, missing, isBound },
@@ -50,13 +49,13 @@ function recordAddress({ ahead, owning }: Guard, { place, lease, jobs }: Holding
 
 /** Continues from the previous guard's record: renews its addresses, and finishes its removals. */
 export function adoptRecord(state: Guard, record: OwnershipRecord, now: Instant): GuardStep {
-  const { addresses, keeping, isPeerOlder, tookOver, unheard } = record;
+  const { addresses, keeping, tookOver, unheard } = record;
   const held = addresses.flatMap((one) => (one.state === "held" ? adoptHolding(one, now) : []));
   const adopted = held.map(({ place }) => place);
   const owning = { ...state.owning, tookOver: adopted.length > 0 && (unheard ?? tookOver) };
   const next = withFallback(
     { ...adoptRestoring(adoptRight(state, record, now), record, now), owning },
-    { mayKeep: keeping !== "never", isPeerOlder, adopted },
+    { mayKeep: keeping !== "never", adopted },
   );
   const unknown = addresses.filter((one) => one.state !== "held").map(({ place }) => place);
   const holdings = [...held, ...unknown.map(leftoverAt)];

@@ -231,8 +231,6 @@ export interface Fallback extends Required<Omit<KeepingTerms, "unconfirmed">> {
   /** Addresses inherited from the previous guard that the new agent has not requested yet. */
   readonly adopted: readonly AddressPlace[];
   readonly peer: PeerGuardView;
-  /** True if the peer ran 0.3.0 or older when it was last heard, even by a previous guard. */
-  readonly isPeerOlder: boolean;
   /** True while the agent is down and all TCP ports of this host's servers are closed. */
   readonly isServerDown: boolean;
   /** When the peer's tokens first showed the latest split brain, or null if there was none. */
@@ -326,7 +324,6 @@ const INITIAL_FALLBACK: Fallback = {
     holdOffAt: null,
     hasNewerCib: false,
   },
-  isPeerOlder: false,
   isServerDown: false,
   duplicateSince: null,
   duplicateUntil: null,

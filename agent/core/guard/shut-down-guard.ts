@@ -100,7 +100,9 @@ function exitReleasingAddresses(
 /** Gives the managed addresses a last lifetime of up to `wantedSec`, and then exits. */
 function exitKeepingAddresses(state: Guard, wantedSec: number, as: Farewell["as"]): GuardStep {
   if (state.isLeaving) return unchanged(state);
-  const forSec = willPeerWait(state, as) ? wantedSec : limitLifetimeSec(state, wantedSec);
+  // With an armed watchdog the peer waits until this host must have been reset, so a long last
+  // lifetime is safe even with a witness.
+  const forSec = state.feeding === "fed" ? wantedSec : limitLifetimeSec(state, wantedSec);
   const farewell = { as, keepsAddresses: true };
   return andThen(releaseAhead({ ...shortenLeases(state), isLeaving: true, farewell }), (leaving) =>
     inTurn(
@@ -113,15 +115,6 @@ function exitKeepingAddresses(state: Guard, wantedSec: number, as: Farewell["as"
         ),
     ),
   );
-}
-
-/**
- * True if the peer delays its takeover anyway, so that a long last lifetime is safe even with a
- * witness. With an armed watchdog, the peer waits until this host must have been reset. A peer that
- * runs 0.3.0 or older waits for addresses that were left behind for a restarting agent.
- */
-function willPeerWait({ feeding, fallback }: Guard, as: Farewell["as"]): boolean {
-  return feeding === "fed" || (fallback.isPeerOlder && as === "unwell");
 }
 
 /**

@@ -548,7 +548,7 @@ suite("a guard without its agent", () => {
     return world.shown.size === 1;
   }
 
-  const says = (offerState: "idle" | "accepts" | "older" | "silent"): GuardEvent => {
+  const says = (offerState: "idle" | "accepts" | "silent"): GuardEvent => {
     return { kind: "peerChanged", peer: { ...peer, offerState } };
   };
 
@@ -556,12 +556,6 @@ suite("a guard without its agent", () => {
     assert.equal(keepsAfter([], [says("idle"), says("silent")]), true);
     assert.equal(keepsAfter([], [{ kind: "serverChanged", isDown: true }]), true);
     assert.equal(keepsAfter([], [says("accepts")]), false);
-  });
-
-  test("releases beside an older release, even one that has fallen silent", () => {
-    assert.equal(keepsAfter([says("older"), says("silent")], []), false);
-    assert.equal(keepsAfter([], [says("older")]), false);
-    assert.equal(keepsAfter([says("older"), says("idle")], []), true);
   });
 
   test("releases with an armed watchdog, and when it is stopped", () => {

@@ -17,6 +17,7 @@ import {
   hasPath,
   type Inspection,
   type NodeName,
+  RETIRED_SYSCTL,
   type ResourceId,
   splitDriftEntries,
 } from "../model/index.ts";
@@ -24,11 +25,7 @@ import { routesNameOf } from "./compare-routing.ts";
 
 /** The value of a fact that a node could not find out (`NOT_KNOWN` of the agents' contract). */
 const NOT_KNOWN = "?";
-/** A setting that need not be the same. It is sent as unknown, because older releases expect it. */
-const RETIRED = ".promote_secondaries";
-/** Releases up to 0.4.0 stop at this number of facts, and do not say so. */
-const RELEASED_FACTS_MAX = 1000;
-/** Ends the name under which all releases compare an HAProxy file that has a `localpeer`. */
+/** Ends the name under which the hosts compare an HAProxy file that has a `localpeer`. */
 const WITHOUT_PEER = / without the local peer$/;
 
 /** Differences between the nodes; those that a person has declared are listed apart. */
@@ -72,7 +69,7 @@ export function compareInspections(
   const isCutOff = (one: Difference): boolean =>
     (one.here === "" && isCut(here, one)) || (one.there === "" && isCut(there, one));
   const unknown = [...sides.values()].filter(
-    (one) => [one.here, one.there].includes(NOT_KNOWN) && !one.name.endsWith(RETIRED),
+    (one) => [one.here, one.there].includes(NOT_KNOWN) && !one.name.endsWith(RETIRED_SYSCTL),
   );
   const [own, other] = [listPlaceholders(here, true), listPlaceholders(there, true)];
   const isStock = ({ name }: Difference): boolean => own.includes(name) && other.includes(name);
@@ -113,9 +110,7 @@ export function pathOfFact({ name }: Pick<ComparedFact, "name">): string {
 
 function isCut({ resources }: Inspection, difference: Pick<Difference, "resources">): boolean {
   return resources.some(
-    ({ resource, facts, cutCount, hasSite }) =>
-      (cutCount !== undefined || (!hasSite && facts.length === RELEASED_FACTS_MAX)) &&
-      difference.resources.includes(resource),
+    ({ resource, cutCount }) => cutCount !== undefined && difference.resources.includes(resource),
   );
 }
 

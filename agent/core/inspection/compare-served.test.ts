@@ -43,7 +43,7 @@ suite("what lies beyond the files of a server", () => {
     assert.deepEqual(namesOf(compare({ ...has(true), pages: [PAGE] }, has(false))), [
       `application ${SOCKET}`,
     ]);
-    assert.deepEqual(namesOf(compare(has(true), {})), [], "an older release reports none");
+    assert.deepEqual(namesOf(compare(has(true), {})), [], "the other host reports none");
   });
 
   test("applications and unresolved paths are listed as not compared, without a warning", () => {

@@ -66,9 +66,12 @@ suite("inspections and site reports together", () => {
     assert.equal(compare(sides, [EDIT]).differences.length, 1);
   });
 
-  test("what an older peer leaves out, or is not known yet, counts as not compared", () => {
+  test("what the peer leaves out, or is not known yet, counts as not compared", () => {
     const facts = Array.from({ length: 1050 }, (_, at) => file("1", `/${at}`));
-    const mixed = compare([{ facts }, { facts: facts.slice(0, 1000), hasSite: false }], null);
+    const mixed = compare(
+      [{ facts }, { facts: facts.slice(0, 1000), cutCount: 50, hasSite: false }],
+      null,
+    );
     assert.deepEqual(mixed.differences, []);
     assert.deepEqual(
       mixed.uncompared.map(({ reason, count }) => `${reason} ${count}`),

@@ -105,7 +105,7 @@ function listWithImpact(status: ClusterStatus, impact: ResourceImpact) {
   return status.resources.filter((one) => (one.impact || guessImpact(status, one)) === impact);
 }
 
-/** For the status of an older agent, which does not tell. */
+/** For a resource whose status leaves `impact` empty. */
 function guessImpact({ pending }: ClusterStatus, one: ResourceStatus): ResourceImpact {
   const isSpare = one.isOrphan || one.agent.startsWith("stonith:") || isSupportAgent(one.agent);
   if (isSpare || listStartedNodes(one).length > 0) return "none";

@@ -90,6 +90,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   linkChanged: ({ nic = "", isUp }) => (isUp === "true" ? null : `link ${nic} is down`),
   meetingStalled: ({ problem = "" }) => `the nodes do not agree: ${problem}`,
   messageRefused: DETAIL,
+  messageMalformed: ({ peer = "", problem = "" }) => `dropped from ${peer}: ${problem}`,
   moveChecked: ({ node = "", result }) =>
     result === "worse"
       ? `more requests fail than before: the service returns to ${node}`

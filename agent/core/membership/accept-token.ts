@@ -64,19 +64,8 @@ function noteLastToken(state: Membership, token: Token, now: Instant): Membershi
     return state;
   const isAfterSilence = lastToken === null || now - lastToken.at >= receptionTimeoutMs(settings);
   const arrivingSince = isAfterSilence ? now : lastToken.arrivingSince;
-  const { incarnation, sequence, facts } = token;
-  const isClaim = claimsTakeover(state, token);
+  const { incarnation, sequence, facts, claims: isClaim } = token;
   return { ...state, lastToken: { incarnation, sequence, at: now, arrivingSince, facts, isClaim } };
-}
-
-/**
- * True if the token announces a takeover. Older releases have no flag for that, so such a peer is
- * assumed to take over whenever it has lost this node and formed a ring without it.
- */
-function claimsTakeover({ ring, settings }: Membership, token: Token): boolean {
-  if (token.claims !== null) return token.claims;
-  const isApart = !token.memberIds.includes(settings.localId);
-  return isApart && !token.hasWithdrawn && token.ring.seq >= ring.seq;
 }
 
 /** Records the token on its link, so that this node's next token on that link echoes it. */

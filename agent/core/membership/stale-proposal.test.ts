@@ -15,6 +15,7 @@ const FACTS = {
   cibVersion: { adminEpoch: 0, epoch: 0, numUpdates: 0 },
   holds: [],
   release: "",
+  stance: "idle",
 } as const;
 
 function start(localId: number, incarnation: string, now: Instant): Membership {

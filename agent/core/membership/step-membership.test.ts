@@ -293,7 +293,7 @@ const TOKEN: Token = {
   memberIds: [2],
   hasWithdrawn: true,
   proposal: null,
-  claims: null,
+  claims: false,
   facts: WELL,
 };
 

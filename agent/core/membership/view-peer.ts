@@ -12,7 +12,7 @@ import {
   type TokenFacts,
 } from "../model/index.ts";
 import { isOnlyPeerIsolated, receptionOf, renewsAddresses } from "./judge-reception.ts";
-import { isPaired, isPeerLive, type LastToken, type Membership } from "./membership.ts";
+import { isPaired, isPeerLive, type Membership } from "./membership.ts";
 import { missedTokenMs, receptionTimeoutMs } from "./token-timing.ts";
 
 /** A heartbeat token is never overdue sooner than this, because a busy host delays some tokens. */
@@ -50,7 +50,7 @@ function isClaimedSinceStart(state: Membership, now: Instant): boolean {
   // If the peer's tokens began to arrive well after the start, a network cut or a pause has just
   // ended, and the peer may be about to hear this node too.
   if (lastToken.arrivingSince - startedAt >= receptionTimeoutMs(settings)) return false;
-  // Releases up to 0.4.0 keep sending the claim of an agent that has failed, so it is ignored.
+  // An agent that has failed takes nothing over, whatever it claimed before.
   return lastToken.facts.state !== "unwell" && receptionOf(state, now) !== "silent";
 }
 
@@ -61,9 +61,9 @@ function isClaimedSinceStart(state: Membership, now: Instant): boolean {
 export function viewPeer(state: Membership, known: PeerGuardView, now: Instant): PeerGuardView {
   const { lastToken } = state;
   const facts = recentFacts(state, now);
-  const offerState = offerStateOf(facts);
+  const offerState = facts?.stance ?? "silent";
   const isLive = isPeerLive(state, now);
-  const holdsBack = isLive && rulesOutTakeover(lastToken);
+  const holdsBack = isLive && lastToken?.isClaim === false;
   const isUnwell = lastToken?.facts.state === "unwell";
   const requestsHoldOff = facts?.signal === "asks";
   const holdOffAt = isPeerHoldingOff(state, facts) ? state.echoedRoundAt : null;
@@ -101,18 +101,6 @@ function recentFacts({ lastToken, settings }: Membership, now: Instant): TokenFa
   return isRecent ? lastToken.facts : null;
 }
 
-function offerStateOf(facts: TokenFacts | null): PeerGuardView["offerState"] {
-  return facts === null ? "silent" : (facts.stance ?? "older");
-}
-
-/**
- * True if the token claims no takeover, and comes from a release that starts none while it hears
- * this node. Such a release is recognized by the field `stance` in its tokens.
- */
-function rulesOutTakeover(token: LastToken | null): boolean {
-  return token?.isClaim === false && token.facts.stance !== undefined;
-}
-
 /** True if the peer's current process guarantees that it will add no address for a while. */
 function isPeerHoldingOff({ lastToken, peer }: Membership, facts: TokenFacts | null): boolean {
   return facts?.signal === "undertakes" && lastToken?.incarnation === peer?.incarnation;
@@ -144,8 +132,7 @@ export function viewEcho(state: Membership, known: Echo | null): Echo | null {
   // The peer must be in this very ring. In an earlier one, it may be counting its wait from the
   // last token of this node's previous process.
   const isMember = isPaired(state) && isSameRing(peer.ring, state.ring);
-  const isWaitingAlone =
-    peer.memberIds.length === 1 && !lastToken.isClaim && peer.facts.stance !== undefined;
+  const isWaitingAlone = peer.memberIds.length === 1 && !lastToken.isClaim;
   const isPeerUnwell = peer.facts.state === "unwell";
   const isKnown = sentAt === known?.sentAt && isPeerUnwell === known.isPeerUnwell;
   if (isKnown || !(isMember || isWaitingAlone)) return known;

@@ -19,13 +19,12 @@ export type ChannelTrouble = "portBlocked" | "largePacketsLost" | "messagesLost"
 /** Result of `sendText`. A refused text leaves the channel as it was. */
 export type SendResult =
   | ({ readonly kind: "queued" } & ChannelStep)
-  | { readonly kind: "refused"; readonly reason: "textTooLong" | "queueFull" | "broken" };
+  | { readonly kind: "refused"; readonly reason: "textTooLong" | "queueFull" };
 
 /** A channel between the two members of one ring; both ends open theirs with mirrored ends. */
 export function openChannel(ends: ChannelEnds): Channel {
   return {
     ends,
-    isBroken: false,
     waiting: [],
     inFlight: [],
     queuedBytes: 0,
@@ -42,7 +41,6 @@ export function openChannel(ends: ChannelEnds): Channel {
 /** Queues a text: it arrives whole, once and in order, as long as the ring lasts. */
 export function sendText(channel: Channel, text: string, now: Instant): SendResult {
   const bytes = new TextEncoder().encode(text);
-  if (channel.isBroken) return { kind: "refused", reason: "broken" };
   if (bytes.length > TEXT_BYTES_MAX) return { kind: "refused", reason: "textTooLong" };
   if (channel.queuedBytes + bytes.length > QUEUE_BYTES_MAX) {
     return { kind: "refused", reason: "queueFull" };
@@ -62,13 +60,13 @@ export function receivePacket(
   now: Instant,
   isOfBurst = false,
 ): ChannelStep {
-  if (channel.isBroken || !isOfChannel(channel.ends, packet)) return unchanged(channel);
+  if (!isOfChannel(channel.ends, packet)) return unchanged(channel);
   const acked = { ...noteAcks(channel, packet), path: noteAnswer(channel.path, packet, now) };
   const { state, effects } = receiveFragment(acked, packet);
   if (isOfBurst && packet.isDetour !== true && state.isAckDue) {
     return { state: { ...state, isAckDue: false, isAckHeld: true }, effects };
   }
-  const isAckOnDetour = packet.isDetour === true && state.isAckDue && !state.isBroken;
+  const isAckOnDetour = packet.isDetour === true && state.isAckDue;
   const sent = sendDue(isAckOnDetour ? { ...state, isAckDue: false } : state, now);
   const acks = isAckOnDetour ? [onDetour(packetOf(state, null))] : [];
   return { state: sent.state, effects: [...effects, ...acks.map(sending), ...sent.effects] };
@@ -86,11 +84,11 @@ export function stepTime(channel: Channel, now: Instant): ChannelStep {
 
 /** True when everything that was sent has arrived. */
 export function isQuiet(channel: Channel): boolean {
-  const { isBroken, inFlight, waiting, gathered = [] } = channel;
-  return isBroken || inFlight.length + waiting.length + gathered.length === 0;
+  const { inFlight, waiting, gathered = [] } = channel;
+  return inFlight.length + waiting.length + gathered.length === 0;
 }
 
-/** True when messages do not arrive, not even by the detour, which an older peer lacks. */
+/** True when messages do not arrive, not even by the detour. */
 export function isUnheard({ inFlight }: Channel): boolean {
   return inFlight.some(({ tries }) => tries >= UNHEARD_TRIES);
 }
@@ -109,15 +107,14 @@ export function findTrouble(channel: Channel, now: Instant): ChannelTrouble | nu
  * not worth a wake-up: it waits for the step that the heartbeat process causes every second.
  */
 export function nextDeadline(channel: Channel): Instant | null {
-  if (channel.isBroken) return null;
   const resendAt = earliest(channel.inFlight.slice(0, RESENT_MAX).map((each) => each.resendAt));
   return channel.path.askedAt === null ? resendAt : earlier(resendAt, probeAt(channel));
 }
 
 /** Null until the first packet has arrived: the peer would take a probe for that packet. */
-function probeAt({ inFlight, nextSequence, path, isBroken }: Channel): Instant | null {
+function probeAt({ inFlight, nextSequence, path }: Channel): Instant | null {
   const oldest = inFlight[0]?.fragment.sequence ?? nextSequence;
-  return isBroken || oldest <= PROBE.sequence ? null : probeDueAt(path, inFlight.length > 0);
+  return oldest <= PROBE.sequence ? null : probeDueAt(path, inFlight.length > 0);
 }
 
 function isOfChannel(ends: ChannelEnds, packet: MessagePacket): boolean {
@@ -145,7 +142,6 @@ function noteAcks(channel: Channel, { ack, ackMask }: MessagePacket): Channel {
 }
 
 function sendDue(channel: Channel, now: Instant): ChannelStep {
-  if (channel.isBroken) return unchanged(channel);
   const filled = fillWindow(channel, now);
   const isDue = ({ resendAt, gapAcks, tries }: InFlight, index: number): boolean =>
     (resendAt <= now && (tries === 0 || index < RESENT_MAX)) || gapAcks >= GAP_ACKS;
@@ -206,7 +202,7 @@ function fillWindow(channel: Channel, now: Instant): Channel {
 /** Bytes of one text in one packet. With seal, UDP and IPv6 headers, the packet has 1280. */
 export const FRAGMENT_BYTES = 1141;
 
-/** Most bytes in a fragment that is accepted: older releases send this many. */
+/** Most bytes in a fragment that is accepted. Only the longest texts need this many. */
 const FRAGMENT_ACCEPTED_BYTES = 1200;
 
 /** Packets in flight at once; the receiver buffers as many that arrive out of order. */
@@ -215,7 +211,7 @@ export const WINDOW_PACKETS = 32;
 /** Longest text, in bytes of UTF-8. */
 export const TEXT_BYTES_MAX = 1024 * 1024;
 
-/** Most fragments of one text. Older releases take more as a broken channel. */
+/** Most fragments of one text. The receiver refuses more. */
 const FRAGMENTS_MAX = Math.ceil(TEXT_BYTES_MAX / FRAGMENT_ACCEPTED_BYTES);
 
 /** Bytes of texts that wait or are on their way; more are refused. */
@@ -243,8 +239,8 @@ interface ChannelEnds {
 export type ChannelEffect =
   | { readonly kind: "sendPacket"; readonly packet: MessagePacket }
   | { readonly kind: "deliverText"; readonly text: string }
-  /** The peer broke the rules of the channel: nothing more is sent or delivered. */
-  | { readonly kind: "broken"; readonly reason: string };
+  /** The peer broke the rules for fragments, so that text is lost. Later ones are delivered. */
+  | { readonly kind: "dropText"; readonly reason: string };
 
 /** One part of a text. */
 interface Fragment {
@@ -271,7 +267,6 @@ export interface WaitingText {
 /** State of one end. */
 export interface Channel {
   readonly ends: ChannelEnds;
-  readonly isBroken: boolean;
   /** Messages that the owner gathers for one text, and has not queued yet. Absent: none. */
   readonly gathered?: readonly { readonly kind: string }[];
   readonly waiting: readonly WaitingText[];
@@ -327,36 +322,33 @@ function receiveFragment(channel: Channel, packet: MessagePacket): ChannelStep {
 
 function takeInOrder(channel: Channel): ChannelStep {
   const effects: ChannelEffect[] = [];
+  const drop = (reason: string) => effects.push({ kind: "dropText", reason });
   const partial = [...channel.partial];
   let received = channel.received;
   for (const fragment of channel.early) {
     if (fragment.sequence !== received + 1) break;
     received += 1;
+    if (fragment.index === 0 && partial.splice(0).length > 0) drop("a text without its end");
     const problem = checkFragment(fragment, partial.length);
-    if (problem !== null) return breakChannel(channel, effects, problem);
+    if (problem !== null) {
+      partial.length = 0;
+      drop(problem);
+      continue;
+    }
     partial.push(fragment.bytes);
     if (fragment.index + 1 < fragment.count) continue;
     const text = decodeText(partial.splice(0));
-    if (text === null) return breakChannel(channel, effects, "text is not UTF-8");
-    effects.push({ kind: "deliverText", text });
+    if (text === null) drop("a text that is not UTF-8");
+    else effects.push({ kind: "deliverText", text });
   }
   const early = channel.early.filter(({ sequence }) => sequence > received);
   return { state: { ...channel, received, early, partial }, effects };
 }
 
 function checkFragment({ index, count, bytes }: Fragment, expected: number): string | null {
-  if (index !== expected) return `fragment ${index}: expected ${expected}`;
+  if (index !== expected) return "a fragment out of order";
   if (index >= count || count > FRAGMENTS_MAX) return `fragment ${index} of ${count}`;
   return bytes.length > FRAGMENT_ACCEPTED_BYTES ? `fragment of ${bytes.length} bytes` : null;
-}
-
-function breakChannel(
-  channel: Channel,
-  effects: readonly ChannelEffect[],
-  reason: string,
-): ChannelStep {
-  const state = { ...channel, isBroken: true, early: [], partial: [] };
-  return { state, effects: [...effects, { kind: "broken", reason }] };
 }
 
 function decodeText(parts: readonly Uint8Array[]): string | null {

@@ -63,7 +63,7 @@ class ChannelWorld {
     for (const effect of effects) {
       if (effect.kind === "deliverText") this.texts[end]?.push(effect.text);
       if (effect.kind === "sendPacket") this.#fly(end === 0 ? 1 : 0, effect.packet);
-      assert.notEqual(effect.kind, "broken");
+      assert.notEqual(effect.kind, "dropText");
     }
   }
 
@@ -205,9 +205,10 @@ suite("messages between two members", () => {
     });
   }
 
-  test("a peer that breaks the rules breaks the channel, once", () => {
+  test("a text that breaks the rules is dropped, and the next one is delivered", () => {
     const rows = [
-      [{ fragmentIndex: 1, fragmentCount: 2 }, /expected 0/],
+      [{ fragmentIndex: 1, fragmentCount: 2 }, /out of order/],
+      [{ fragmentCount: 2 }, /without its end/],
       [{ fragmentCount: 0 }, /fragment 0 of 0/],
       [{ fragmentCount: 60_000 }, /fragment 0 of 60000/],
       [{ bytes: new Uint8Array([0xff]) }, /UTF-8/],
@@ -218,12 +219,13 @@ suite("messages between two members", () => {
       assert.ok(sent.kind === "queued");
       const [packet] = packets(sent.effects);
       assert.ok(packet !== undefined);
-      const { state, effects } = receivePacket(b, { ...packet, ...change }, 1);
-      const [first] = effects;
-      assert.match(first?.kind === "broken" ? first.reason : "", reason);
-      assert.equal(effects.length, 1);
-      assert.deepEqual(receivePacket(state, packet, 2).effects, []);
-      assert.deepEqual(sendText(state, "y", 3), { kind: "refused", reason: "broken" });
+      const first = receivePacket(b, { ...packet, ...change }, 1);
+      const second = receivePacket(first.state, { ...packet, sequence: packet.sequence + 1 }, 2);
+      const [dropped, ...rest] = [...first.effects, ...second.effects].filter(
+        ({ kind }) => kind !== "sendPacket",
+      );
+      assert.match(dropped?.kind === "dropText" ? dropped.reason : "", reason);
+      assert.deepEqual(rest, [{ kind: "deliverText", text: "x" }]);
     }
   });
 
@@ -312,15 +314,15 @@ suite("messages on a path that is partly cut", () => {
   });
 
   test("a peer without a detour is found unheard, and a narrow path is told from that", () => {
-    const [older, narrow] = [greeted(), greeted()];
-    older.isDropped = () => true;
-    assert.deepEqual(older.idle(12), ["messagesLost", "messagesLost"]);
+    const [blocked, narrow] = [greeted(), greeted()];
+    blocked.isDropped = () => true;
+    assert.deepEqual(blocked.idle(12), ["messagesLost", "messagesLost"]);
     narrow.isDropped = ({ bytes }) => bytes.length > 500;
     narrow.send(0, "x".repeat(3000));
     assert.deepEqual(narrow.idle(8), ["largePacketsLost", null]);
   });
 
-  test("the longest text has no more fragments than older releases accept, and none larger", () => {
+  test("the longest text has no more fragments than the receiver accepts, and none larger", () => {
     const sent = sendText(greeted().ends[0], "x".repeat(TEXT_BYTES_MAX), 10);
     const [first] = sent.kind === "queued" ? packets(sent.effects) : [];
     assert.deepEqual([first?.fragmentCount, first?.bytes.length], [874, 1200]);

@@ -51,7 +51,7 @@ export interface DrainReport {
   /** The connections that were cut since this host began to drain, and the failure that did it. */
   readonly cut: number;
   readonly problem: string;
-  /** Absent while there is no count, and in release 0.4.0. */
+  /** Absent while there is no count. */
   readonly forwarded?: readonly PacketCount[];
   /** Why pooled connections stay on this host, if they do. */
   readonly poolsReason?: string;

@@ -193,7 +193,6 @@ export type AgentEvent =
       readonly problem: string;
       readonly stack: string;
     }
-  | { readonly kind: "connectionsCounted"; readonly count: number }
   | { readonly kind: "drainsMeasured"; readonly facts: DrainFacts }
   | { readonly kind: "drainPacketsCounted"; readonly packets: DrainPackets }
   /** A fence device has finished its action on a node. */
@@ -325,8 +324,6 @@ export type AgentEffect =
       readonly witnessCa?: string;
       readonly keyStep?: string;
     }
-  /** Count the open connections to these addresses of this host. */
-  | { readonly kind: "countConnections"; readonly ips: readonly string[] }
   | { readonly kind: "drain"; readonly order: DrainOrder }
   /** Check what resources need, as soon as this node is idle. */
   | { readonly kind: "inspectNow"; readonly askId: number }

@@ -29,7 +29,7 @@ export interface OperationRecord {
   readonly digest: string;
   /**
    * For a failure: digest of the operation's whole definition, including its timeout. Once that
-   * definition changes, the failure no longer counts. Absent: an older release did not record it.
+   * definition changes, the failure no longer counts. Absent in a history from Pacemaker.
    */
   readonly definition?: string;
   /**
@@ -49,9 +49,9 @@ export interface OperationRecord {
    * start.
    */
   readonly ranAs?: string;
-  /** True for a monitor whose server is left to wait for its disk. Since release 0.7.0. */
+  /** True for a monitor whose server is left to wait for its disk. */
   readonly waitsForDisk?: true;
-  /** True for a monitor that lacked file descriptors or memory. Since release 0.7.0. */
+  /** True for a monitor that lacked file descriptors or memory. */
   readonly wasShort?: true;
   /** True for the kept copy of a failure beside the last result of the same operation. */
   readonly isKeptFailure?: boolean;

@@ -28,7 +28,7 @@ export interface PartFailure {
   readonly count: number;
   /** False once the part has been started again. */
   readonly isOff: boolean;
-  /** True if the host lacked file descriptors or memory, which is no bug. Since release 0.7.0. */
+  /** True if the host lacked file descriptors or memory, which is no bug. */
   readonly wasShort?: true;
 }
 

@@ -41,7 +41,6 @@ export type ApiRequest =
       readonly node: NodeName;
       readonly what: FencingRequest;
       readonly by: string;
-      /** Left out by older releases. */
       readonly asked?: Asked;
     }
   /**
@@ -59,7 +58,7 @@ export type ApiRequest =
       readonly isDryRun: boolean;
       readonly by: string;
       readonly atWallMs: number;
-      /** Left out by older releases, and by clients other than commands. */
+      /** Left out by clients other than commands. */
       readonly asked?: Asked;
     }
   | {
@@ -67,7 +66,7 @@ export type ApiRequest =
       readonly command: Command;
       readonly by: string;
       readonly atWallMs: number;
-      /** Left out by older releases, and by resource agents. */
+      /** Left out by resource agents. */
       readonly asked?: Asked;
     };
 
@@ -155,11 +154,8 @@ export const ASIDE_MAX_MS = 600_000;
 /** Longest time for which connections may finish; more is cut. */
 export const DRAIN_MAX_MS = 3_600_000;
 
-/** With an older peer: the milliseconds for which the stop of a handover may be held back. */
-export const DRAIN_META = "CRM_meta_drain_ms";
-
-/** The shape of orders. */
-export const ASIDE_ORDER = object({
+/** The members of an order. */
+export const ASIDE_ORDER_MEMBERS = {
   // An order with a known id renews or ends that one, so it may be repeated at any time.
   id: TEXT,
   node: TEXT,
@@ -171,19 +167,21 @@ export const ASIDE_ORDER = object({
   waitMs: COUNT,
   // Time for which the node keeps the connections that it has.
   drainMs: COUNT,
-});
+};
+
+/** The shape of orders. */
+export const ASIDE_ORDER = object(ASIDE_ORDER_MEMBERS);
 
 /** Asks that a node gives its addresses to the other one, and does not get them back meanwhile. */
 export type AsideOrder = ValueOf<typeof ASIDE_ORDER>;
 
-/** The shape of the answers. */
-export const ASIDE_PROGRESS = object({
+/** The members of an answer. */
+export const ASIDE_PROGRESS_MEMBERS = {
   phase: choice(["waiting", "leaving", "draining", "aside", "refused", "over"]),
   // Why it waits, or was refused. Once it is aside, `cannot-drain` says that connections were cut.
   reason: choice([
     "",
     "peer-away",
-    "peer-older",
     "peer-not-ready",
     "peer-aside",
     "address-stays",
@@ -194,7 +192,10 @@ export const ASIDE_PROGRESS = object({
   text: TEXT,
   // While it drains: those that are left. Afterwards: those that were cut.
   connections: COUNT,
-});
+};
+
+/** The shape of the answers. */
+export const ASIDE_PROGRESS = object(ASIDE_PROGRESS_MEMBERS);
 
 /** How far an order has got. */
 export type AsideProgress = ValueOf<typeof ASIDE_PROGRESS>;
@@ -242,7 +243,8 @@ export const DRILL_LEASE_MS = 10_000;
 const ID = { id: TEXT };
 const SCENARIO = { scenario: choice(DRILL_SCENARIOS) };
 
-const DRILL_ORDER = oneOf(
+/** The shape of the orders of a drill. */
+export const DRILL_ORDER = oneOf(
   // To the passive node, which measures: the drill begins.
   kind("begin", { ...ID, ...SCENARIO, by: TEXT, promisedMs: INTEGER }),
   // To the passive node: the drill goes on.

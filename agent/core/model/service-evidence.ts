@@ -198,7 +198,7 @@ export interface ClientCounts {
   readonly usual: number;
   /** True if these counts miss the errors, or nearly all of the traffic. */
   readonly isBlind?: boolean;
-  /** True if this host has just served a client, and most do not fail. Absent before 0.8.0. */
+  /** True if this host has just served a client, and most do not fail. */
   readonly isAnswering?: boolean;
 }
 
@@ -215,7 +215,7 @@ export interface ClientFinding extends ServiceCause {
 export interface ClientReport {
   /** Empty on a node that holds none. */
   readonly counts: readonly ClientCounts[];
-  /** All answers to clients since this node's agent began. Absent in release 0.9.0. */
+  /** All answers to clients since this node's agent began. Read it with `runningTotalOf`. */
   readonly answered?: { readonly good: number; readonly bad: number };
   /** Time since the last good answer, while clients fail or are missing; else 0. */
   readonly silentMs: number;
@@ -227,30 +227,30 @@ export interface ClientReport {
   readonly otherPorts: readonly { readonly ip: string; readonly port: number }[];
   /**
    * The last result of each page, by its key. `wanted`: this host waits for the other to try it
-   * first. Absent in release 0.3.0.
+   * first.
    */
   readonly pages?: Readonly<Record<string, "works" | "fails" | "wanted">>;
-  /** Keys of the pages at which a timeout is a failure. Absent before 0.9.0. */
+  /** Keys of the pages at which a timeout is a failure. */
   readonly prompt?: readonly string[];
   /** Keys of the pages that have just answered here, while they wait there. Absent: none. */
   readonly passing?: readonly string[];
   /** Keys of the pages that both hosts are to fetch with their bodies. Absent: none. */
   readonly bodies?: readonly string[];
-  /** Keys of the prefixes at which clients fail or wait. Absent in release 0.9.0. */
+  /** Keys of the prefixes at which clients fail or wait. Read them with `troubledPagesOf`. */
   readonly troubledPages?: readonly string[];
   /** These two follow the address to the other host. Absent: none. */
   readonly failingParts?: readonly FailingPart[];
   readonly unreached?: readonly UnreachedPort[];
   /**
    * True once a client was served since this host got the address, or if the address answered this
-   * host before. Absent before 0.9.0.
+   * host before.
    */
   readonly hasAnswered?: boolean;
   /** True if the last minute had errors that prove nothing. They follow the address. */
   readonly hasUnproven?: boolean;
   /** Servers that a real client has reached on either host. Absent: none. */
   readonly reached?: readonly ResourceId[];
-  /** True while this host loses packets, so that both hosts test for that. Absent before 0.8.0. */
+  /** True while this host loses packets, so that both hosts test for that. */
   readonly hasLoss?: boolean;
   /** What the counts show. The peer gets these among the states of this node's view. */
   readonly findings?: readonly ClientFinding[];

@@ -24,7 +24,6 @@ export function packBatch(messages: readonly { readonly kind: string }[]): reado
 }
 
 /** The messages of a batch, in their order. They share the parts that are the same. */
-export function unpackBatch<Message>(rows: readonly BatchRow[]): readonly Message[];
 export function unpackBatch(rows: readonly BatchRow[]): readonly unknown[] {
   const last = new Map<string, unknown>();
   return rows.map(([kind, difference]) => {

@@ -13,7 +13,10 @@ function side(nodeId: number, given: Given): Side {
   const { epoch = 1, memberForMs = 1000, active = {}, digest = "", ancestors = [] } = given;
   const version = { adminEpoch: 0, epoch, numUpdates: 0 };
   const list = Object.entries(active).map(([resource, forMs]) => ({ resource, forMs }));
-  return { nodeId, hello: { stamp: { version, digest }, memberForMs, active: list, ancestors } };
+  return {
+    nodeId,
+    hello: { stamp: { version, digest }, memberForMs, active: list, ancestors, isUnheard: false },
+  };
 }
 
 suite("DC election", () => {
@@ -53,12 +56,6 @@ suite("configurations without a common past", () => {
       assert.equal(electDc(side(2, two), side(1, one)), dc, "the same from the other side");
     });
   }
-
-  test("an older release that does not tell its past is judged by the newer configuration", () => {
-    const { nodeId, hello } = side(2, { epoch: 9, digest: "b9" });
-    const { ancestors: _ancestors, ...older } = hello;
-    assert.equal(electDc(side(1, serving), { nodeId, hello: older }), 2);
-  });
 });
 
 suite("ownership after a split", () => {

@@ -3,7 +3,7 @@
  * growth is noted here. So every answer counts once, whichever host has given it.
  */
 import type { Instant } from "../../../base/index.ts";
-import type { ClientReport } from "../model/index.ts";
+import { type ClientReport, runningTotalOf } from "../model/index.ts";
 import type { Count } from "./client-meters.ts";
 
 const MINUTE_MS = 60_000;
@@ -38,12 +38,13 @@ export function addReport(
     count.good + count.bad === 0
       ? totals.minutes
       : [...earlier, { minute, ...count }].slice(-MINUTES_KEPT);
-  // Release 0.9.0 has no running total, so its last report of a minute stands for it.
-  if (report.answered === undefined) return { ...totals, minutes: withMinute(sumCounts(report)) };
-  const grown = findGrowth(totals.reported[side], report.answered, report);
+  const total = runningTotalOf(report);
+  // Without a running total, the last report of a minute stands for that minute.
+  if (total === null) return { ...totals, minutes: withMinute(sumCounts(report)) };
+  const grown = findGrowth(totals.reported[side], total, report);
   const recent = totals.recent.filter(({ at }) => now - at < RECENT_MS);
   return {
-    reported: { ...totals.reported, [side]: report.answered },
+    reported: { ...totals.reported, [side]: total },
     recent: grown.good + grown.bad === 0 ? recent : [...recent, { ...grown, at: now }],
     minutes: withMinute(sum([grown, ...totals.minutes.filter((one) => one.minute === minute)])),
   };
@@ -55,7 +56,7 @@ export function countLastMinute(
   report: ClientReport,
   now: Instant,
 ): Count {
-  if (report.answered === undefined) return sumCounts(report);
+  if (runningTotalOf(report) === null) return sumCounts(report);
   // The answers since the last report are not known yet, so the minute ends with that report.
   const endAt = Math.max(answers.recent.at(-1)?.at ?? now, now - MINUTE_MS / 4);
   return sum(answers.recent.filter(({ at }) => endAt - at < RECENT_MS));

@@ -70,7 +70,7 @@ export function listMaintained(view: View): readonly ProbeState[] {
   );
 }
 
-/** The last results of a host's pages. Release 0.3.0 sends only their confirmed states. */
+/** The last results of a host's pages. Before its first report, their confirmed states. */
 export function pagesOf(view: View): NonNullable<ClientReport["pages"]> {
   if (view.clients?.pages !== undefined) return view.clients.pages;
   const pages = listAll(view).filter(({ subject }) => subject.kind === "page");

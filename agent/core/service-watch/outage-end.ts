@@ -38,10 +38,7 @@ export function isAnswering({ clients }: View, resource: string): boolean {
   const own = all.filter(
     (one) => one.resource !== "" && !one.isBlind && [one.resource, ""].includes(resource),
   );
-  return (own.length > 0 ? own : all).some(
-    // Release 0.7.0 does not tell. A host that has just got the address only expects its clients.
-    (one) => one.isAnswering ?? (one.state === "served" && one.good > 0),
-  );
+  return (own.length > 0 ? own : all).some((one) => one.isAnswering === true);
 }
 
 function hasHangEnded({ subject, sinceAt }: ProbeState, own: View): boolean {

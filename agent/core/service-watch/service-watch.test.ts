@@ -72,7 +72,7 @@ class TwoHosts {
   isBanned = false;
   /** Detail of the standby's answers about the way in. */
   wayDetail = "";
-  /** Detail of the standby's answers about the gateway; null: it is of release 0.7.0. */
+  /** Detail of the standby's answers about the gateway; null: it has not reported its tests. */
   gatewayDetail: string | null = null;
   hasAnswered = true;
   /** True while the counts of the host with the address show an outage. */

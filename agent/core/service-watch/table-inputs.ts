@@ -107,7 +107,7 @@ function mayLosePackets(fault: ProbeState, other: View): boolean {
   if (!mayBeOfLoss(fault)) return false;
   const { hasLoss } = other.clients ?? {};
   if (hasLoss === true || listAll(other).some((one) => one.outcome === "lossy")) return true;
-  // An older release does not say which test it has passed.
+  // A standby without a report has not said which test it has passed.
   if (fault.outcome !== "lossy" || hasLoss === undefined) return false;
   if (fault.subject.kind === "gateway") {
     return other.probeStates.get(subjectKey(fault.subject))?.detail !== LOSS_TESTED;

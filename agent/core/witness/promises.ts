@@ -50,8 +50,6 @@ export interface PromiseFacts {
   readonly isSilent: boolean;
   /** True if this node runs a resource that would need a witness lease during a split. */
   readonly isOwner: boolean;
-  /** False if the peer runs an older release that does not support promises. */
-  readonly isPeerAble: boolean;
 }
 
 /** The initial state, with any promises that the previous agent left on disk. */
@@ -72,10 +70,10 @@ export function exchangePromises(
   state: Promises,
   facts: PromiseFacts,
 ): { readonly state: Promises; readonly report: PromiseReport | null } {
-  const peer = facts.isPeerAble ? state.received : EMPTY_REPORT;
+  const peer = state.received;
   const next = updatePromises(state, facts, peer);
   const report = buildReport(next, facts, peer);
-  if (facts.isPeerAble && !isSameContent(report, reportKnownToPeer(next, peer))) {
+  if (!isSameContent(report, reportKnownToPeer(next, peer))) {
     return { state: { ...next, sent: report }, report };
   }
   const isSame =

@@ -127,7 +127,6 @@ function departureOf(state: Witness, loss: PeerLoss): PeerDeparture {
     case "restarted":
     case "agentDownWithAddresses":
     case "agentDownWithServers":
-    case "agentDownUnprobed":
       return "restarted";
     case "neverMet":
     case "silent":

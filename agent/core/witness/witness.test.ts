@@ -52,7 +52,7 @@ class Pair {
     this.nodes[name] = how(this.nodes[name], this.now);
   }
 
-  /** A node of an older release says nothing of the store, and ignores what the other one says. */
+  /** Null: the nodes have not told each other yet whether the store answers them. */
   together(isPeerAnswered: true | null = true): void {
     this.change("a", (witness) => ({ ...noteTogether(witness), isPeerAnswered }));
     this.change("b", (witness) => ({ ...noteTogether(witness), isPeerAnswered }));
@@ -169,7 +169,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
     assert.deepEqual([pair.rights(), pair.writes], [["lease", "none"], 2]);
   });
 
-  test("beside an older release, which judges by that, the record keeps changing", () => {
+  test("until the peer has said that the store answers it, the record keeps changing", () => {
     const pair = new Pair();
     pair.together(null);
     pair.run(60_000);

@@ -92,7 +92,7 @@ export interface Witness {
   readonly backAt: Instant;
   /**
    * Whether the store answers the peer, as the peer has reported in this ring. Null if it has not
-   * reported that. An older release never does, and expects this node's record to keep changing.
+   * reported that yet. Until then, this node's record keeps changing.
    */
   readonly isPeerAnswered: boolean | null;
   /** Whether the store answers this node, as last sent to the peer in this ring. Null if unsent. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { OperationRequest } from "../../core/model/index.ts";
+import type { ApiRequest, OperationRequest } from "../../core/model/index.ts";
 import { checkArrivals } from "./check-with-agents.ts";
 
 const ORDER: OperationRequest = {
@@ -18,16 +18,18 @@ const ORDER: OperationRequest = {
 
 suite("a server that is about to start on a node", () => {
   const taken = "port 80: taken by haproxy (1799), expected it to be free";
-  for (const [problem, isRestarted, isRefused] of [
-    [taken, false, true],
-    [taken, true, false],
-    ['conffile "/etc/haproxy/other.cfg": not found', true, true],
+  for (const [problem, isRestarted] of [
+    [taken, false],
+    ['conffile "/etc/haproxy/other.cfg": not found', true],
   ] as const) {
     const how = isRestarted ? "restarted there" : "moved there";
-    test(`${how}, ${problem}: ${isRefused ? "refused" : "its own port"}`, async () => {
-      const handle = async () => ({ kind: "done", notes: [problem] }) as const;
+    test(`${how}, ${problem}: refused`, async () => {
+      const handle = async (request: ApiRequest) => {
+        assert.equal(request.kind === "tryMonitor" && request.order.holdsPorts, isRestarted);
+        return { kind: "done", notes: [problem] } as const;
+      };
       const found = await checkArrivals([{ node: "ip2", order: ORDER, isRestarted }], { handle });
-      assert.equal(found.length > 0, isRefused);
+      assert.equal(found.length, 1);
     });
   }
 });

@@ -11,7 +11,6 @@ import {
   type Cib,
   type ClonedResource,
   isForResourceAgents,
-  isReleasedWord,
   listPrimitives,
   MONITOR_CHANGES,
   type MonitorTrial,
@@ -80,11 +79,10 @@ export async function checkArrivals(
       node,
       order: { ...order, holdsPorts: isRestarted },
     });
-    // A node of an older release does not check, and counts as ready.
+    // A node that gives no answer counts as ready.
     const [found] = reply.kind === "done" ? reply.notes : [];
     const problem = found ?? (isRestarted ? undefined : await findPlaceholder(node, order, handle));
-    // An older release does not know `holdsPorts`.
-    if (problem === undefined || (isRestarted && isReleasedWord("port-taken", problem))) return;
+    if (problem === undefined) return;
     const path = `resource "${order.resource}"`;
     const expected = `${problem} (--yes moves it anyway)`;
     problems.push({ code: "target-not-ready", path, found: `cannot start on ${node}`, expected });
@@ -250,7 +248,7 @@ async function tryOnce(
 ): Promise<readonly Problem[]> {
   const ask = async (asked: OperationRequest): Promise<string | undefined> => {
     const reply = await handle({ kind: "tryMonitor", node, order: asked });
-    // A node of an older release does not try: its monitors are accepted untested.
+    // The monitor of a node that cannot try it is accepted untested.
     return reply.kind === "done" ? reply.notes[0] : undefined;
   };
   const problem = await ask(order);

@@ -12,7 +12,6 @@ const RECORD = {
   addresses: [],
   unmanaged: [],
   keeping: "whileHeard",
-  isPeerOlder: false,
   tookOver: false,
 } as const;
 

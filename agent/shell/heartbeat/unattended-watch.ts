@@ -2,8 +2,6 @@
 
 import { runCommand } from "../../../linux/child-process.ts";
 import { readListening } from "../../../linux/host-checks/listening.ts";
-import { readText } from "../../../linux/host-checks/read-files.ts";
-import { OWNERSHIP_FILE } from "../../../proto/guard-files.ts";
 import { describeDecision } from "../../core/model/index.ts";
 import type { DecisionReport, RecordFile } from "./record-file.ts";
 
@@ -79,11 +77,8 @@ export class UnattendedWatch {
     void this.#checkUnit();
   }
 
-  /** After a downgrade to 0.3.0 or older, the program on disk knows of no ownership record. */
   #checkSuccessor(): void {
-    const program = readText(process.argv[1] ?? "");
-    const isOlder = program.includes("leaveHolding") && !program.includes(OWNERSHIP_FILE);
-    if (isOlder || !this.#ports.record.register()) this.#ports.onIrreplaceable();
+    if (!this.#ports.record.register()) this.#ports.onIrreplaceable();
   }
 
   /** systemd runs no command, and signals nobody, when it stops a unit between two restarts. */

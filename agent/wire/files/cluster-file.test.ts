@@ -268,7 +268,7 @@ suite("join token", () => {
     assert.deepEqual(parseJoinToken(token), usual);
   });
 
-  test("that of an older release is read, and a key file written by hand goes as it is", () => {
+  test("the long form is read, and a key file written by hand goes as it is", () => {
     const body = Buffer.from(JSON.stringify([texts.config, texts.authkey])).toString("base64url");
     const sum = createHash("sha256").update(body).digest("hex").slice(0, 8);
     assert.deepEqual(parseJoinToken(`lbc1:${body}:${sum}`), texts);

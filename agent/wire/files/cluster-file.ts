@@ -382,7 +382,7 @@ export function encodeClusterFile(config: ClusterConfig): string {
 
 /** One line or the other: with both, an edit of the profile would have no effect. */
 function renderToken({ profile, tokenTimeoutMs }: ClusterConfig): readonly string[] {
-  // Older releases refuse the name `guest`, and write these same bytes for its token timeout.
+  // `guest` is written as its token timeout: both hosts must generate the same bytes.
   if (tokenTimeoutMs !== PROFILE_TOKEN_MS[profile] || profile === "guest") {
     return [
       "# A node that was not heard for this long is lost.",

@@ -7,8 +7,8 @@ import type { Problem } from "../../core/model/index.ts";
 // The line that takes a cluster's two files to the other host.
 //
 // `lbc2:BODY:SUM` has the keys as bytes, each after its length, then the compressed `cluster.yaml`;
-// it fills two rows of a terminal. `lbc1`, which older releases print, has both files unchanged in
-// JSON, and fills two dozen rows.
+// it fills two rows of a terminal. `lbc1` is for a key file that was written by hand. It has both
+// files unchanged in JSON, and fills two dozen rows.
 
 /**
  * A typical `cluster.yaml`, as the dictionary for compressing join tokens: the more of it a file

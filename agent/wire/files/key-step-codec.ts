@@ -22,7 +22,7 @@ export function encodeKeyOffer({ active, other, publicHex }: KeyOffer): readonly
   return [active, other ?? NO_KEY, publicHex];
 }
 
-/** Null for the reply of a release that ignores `key_step`. */
+/** Null for a reply that is no offer. */
 export function parseKeyOffer([active, other, publicHex]: readonly string[]): KeyOffer | null {
   if (active === undefined || other === undefined || publicHex === undefined) return null;
   return { active, other: other === NO_KEY ? null : other, publicHex };

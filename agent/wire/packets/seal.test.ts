@@ -35,7 +35,8 @@ const TOKEN: Token = {
     configHash: "0123456789abcd",
     cibVersion: { adminEpoch: 1, epoch: 2, numUpdates: 3 },
     holds: ["192.0.2.1", "fd00::1"],
-    release: "0.1.0",
+    release: "0.9.0",
+    stance: "idle",
   },
 };
 
@@ -47,20 +48,23 @@ suite("sealed packets", () => {
   test("a token comes out as it went in", () => {
     const packet = createTokenCodec(SECRET, A).seal(TOKEN);
     const opened = createTokenCodec(SECRET, B).open(packet);
-    assert.deepEqual(opened, { kind: "opened", isRelaying: true, token: TOKEN });
+    assert.deepEqual(opened, { kind: "opened", token: TOKEN });
     assert.equal(packet.length < 300, true);
   });
 
-  for (const claims of [true, false, null]) {
+  for (const claims of [true, false]) {
     test(`whether the sender claims comes out as it went in: ${claims}`, () => {
       assert.equal(decodeToken(encodeToken({ ...TOKEN, claims }))?.claims, claims);
     });
   }
 
-  test("what a token claims stands where older releases do not read", () => {
-    const [silent, said] = [null, true].map((claims) => encodeToken({ ...TOKEN, claims }));
-    const differing = [...(silent ?? [])].flatMap((byte, at) => (byte === said?.[at] ? [] : [at]));
-    assert.deepEqual(differing, [6], "the flags after the sequence number");
+  test("a token without stance or claim is read, so its sender is not taken for lost", () => {
+    const flagsAt = 6;
+    const token = { ...TOKEN, hasWithdrawn: false, proposal: null, claims: false };
+    const bytes = encodeToken(token);
+    assert.equal((bytes[flagsAt] ?? 0) & 0b10100, 0b10100, "0.9.0 expects these two bits");
+    bytes[flagsAt] = 0;
+    assert.deepEqual(decodeToken(bytes), decodeToken(encodeToken(token)));
   });
 
   test("a guard's signal takes the place of an echo, and gives way to a real one", () => {

@@ -2,7 +2,9 @@
 import {
   type MessagePacket,
   type RingId,
+  SIGNAL_INCARNATION,
   TOKEN_ECHOES_MAX,
+  TOKEN_FLAGS_ALWAYS,
   TOKEN_HOLDS_MAX,
   type Token,
   type TokenEcho,
@@ -29,20 +31,11 @@ import {
 const STATES = ["joining", "member", "leaving", "unwell"] as const;
 const HAS_WITHDRAWN = 1;
 const HAS_PROPOSAL = 2;
-/** Set by every release that reports whether it claims; older releases ignore these bits. */
-const SAYS_CLAIM = 4;
 const CLAIMS = 8;
-/** Set by every release that takes messages on the port of the tokens. */
-const RELAYS = 16;
-/** The three highest bits of the flags; 0 from a release without stances. */
+/** The three highest bits of the flags. A peer without one counts as idle: it is still heard. */
 const STANCES = [undefined, "idle", "keeps", "offers", "accepts"] as const;
 const STANCE_SHIFT = 5;
-const FLAGS_AT = 6;
-/**
- * The flags are used up, and older releases refuse a longer token. So a signal travels as the echo
- * of this incarnation, which they ignore. Real echoes come first: losing a signal is safe.
- */
-const SIGNAL_INCARNATION = "5349474e414c0000";
+/** A signal travels behind the real echoes, which come first: losing a signal is safe. */
 const SIGNALS = [undefined, "asks", "undertakes", "serverDown", "isolated"] as const;
 const AGO_MS_MAX = 0xffff_ffff;
 
@@ -56,8 +49,6 @@ export interface TokenCodec {
 export interface OpenedToken {
   readonly kind: "opened";
   readonly token: Token;
-  /** The sender passes messages that arrive on this port to its agent. */
-  readonly isRelaying: boolean;
 }
 
 /** Makes the codec for the lifetime of one process; see `createSealer` about its incarnation. */
@@ -88,8 +79,7 @@ export function createTokenCodec(
       });
       if (body === null) return { kind: "refused", cause: "malformed" };
       const { from, link, incarnation } = opened;
-      const isRelaying = ((opened.body[FLAGS_AT] ?? 0) & RELAYS) !== 0;
-      return { kind: "opened", token: { ...body, from, link, incarnation }, isRelaying };
+      return { kind: "opened", token: { ...body, from, link, incarnation } };
     },
   };
 }
@@ -117,7 +107,7 @@ export function encodeToken(token: TokenBody): Uint8Array {
 function encodeBody(token: TokenBody, facts: Uint8Array): Uint8Array {
   const writer = createFieldWriter();
   writer.u48(token.sequence);
-  writer.u8(flagsOf(token) | RELAYS | (STANCES.indexOf(token.facts.stance) << STANCE_SHIFT));
+  writer.u8(flagsOf(token) | (STANCES.indexOf(token.facts.stance) << STANCE_SHIFT));
   writeRing(writer, token.ring);
   writer.u8(token.memberIds.length);
   for (const id of token.memberIds) writer.u8(id);
@@ -141,9 +131,9 @@ export function decodeToken(body: Uint8Array, memory?: FactsMemory): TokenBody |
     const memberIds = readList(reader, 2, () => reader.u8());
     const proposal = (flags & HAS_PROPOSAL) === 0 ? null : readRing(reader);
     const echoes = readList(reader, TOKEN_ECHOES_MAX, () => readEcho(reader));
-    const facts = recallFacts(reader.rest(), STANCES[flags >> STANCE_SHIFT], memory);
+    const facts = recallFacts(reader.rest(), STANCES[flags >> STANCE_SHIFT] ?? "idle", memory);
     const hasWithdrawn = (flags & HAS_WITHDRAWN) !== 0;
-    const claims = (flags & SAYS_CLAIM) === 0 ? null : (flags & CLAIMS) !== 0;
+    const claims = (flags & CLAIMS) !== 0;
     return takeSignal({ sequence, echoes, ring, memberIds, hasWithdrawn, proposal, claims, facts });
   });
 }
@@ -165,7 +155,7 @@ function takeSignal(token: TokenBody): TokenBody {
 }
 
 function flagsOf({ hasWithdrawn, proposal, claims }: TokenBody): number {
-  const claim = claims === null ? 0 : SAYS_CLAIM | (claims ? CLAIMS : 0);
+  const claim = TOKEN_FLAGS_ALWAYS | (claims ? CLAIMS : 0);
   return (hasWithdrawn ? HAS_WITHDRAWN : 0) | (proposal === null ? 0 : HAS_PROPOSAL) | claim;
 }
 
@@ -211,13 +201,13 @@ function recallFacts(
   if (known && known.facts.stance === stance && asBuffer(known.bytes).equals(bytes))
     return known.facts;
   const reader = createFieldReader(bytes);
-  const facts = { ...readFacts(reader), ...(stance === undefined ? {} : { stance }) };
+  const facts = { ...readFacts(reader), stance };
   reader.finish();
   memory?.note({ facts, bytes });
   return facts;
 }
 
-function readFacts(reader: FieldReader): TokenFacts {
+function readFacts(reader: FieldReader): Omit<TokenFacts, "stance"> {
   const state = STATES[reader.u8()];
   if (state === undefined) throw new MalformedError("unknown node state");
   return {

@@ -137,7 +137,7 @@ function readFailcounts(values: NameValues, isPerOperation: boolean): readonly F
     if (!name.startsWith(FAILCOUNT)) return [];
     const subject = name.slice(FAILCOUNT.length);
     const [, resource, operation, interval] = /^(.+)#(.+)_(\d+)$/.exec(subject) ?? [];
-    // Releases that count per operation ignore the counters that older releases left.
+    // A Pacemaker that counts per operation ignores counters for a whole resource.
     if (resource === undefined && isPerOperation) return [];
     const lastMs = readSecondsAsMs(values[`${LAST_FAILURE}${subject}`] ?? null);
     return [
@@ -223,7 +223,7 @@ function outcomeOf(execStatus: number, exitStatus: number): OperationOutcome {
 // Reads the state of a node from its entry in the status section, by the rules of Pacemaker 3.0's
 // scheduler. They ask whether the node is a member of the cluster (`in_ccm`), whether its
 // controller is in the process group (`crmd`), how far it has joined (`join`) and what was expected
-// of it (`expected`). From 2.1.7 on, the first two are times, where 0 means no; earlier releases
+// of it (`expected`). From 2.1.7 on, the first two are times, where 0 means no; earlier versions
 // write words.
 
 interface PresenceRules {

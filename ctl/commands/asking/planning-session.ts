@@ -11,10 +11,10 @@ import {
   type SchedulerInput,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import { hideSecrets } from "../../../base/index.ts";
+import { assert, hideSecrets } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import type { Note } from "../../cib-xml/index.ts";
-import { CtlError, EXIT, failed, refusedBy, unreachable } from "../../ctl-error.ts";
+import { CtlError, EXIT, failed, refusedBy } from "../../ctl-error.ts";
 import { type Audience, forecastingAgent } from "../../forecast/forecasting-agent.ts";
 import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
@@ -154,11 +154,9 @@ export async function readFacts(
   });
 }
 
-/** The input from which the agent of this host would schedule now; throws for an older agent. */
+/** The input from which the agent of this host would schedule now. */
 export async function readLiveInput(agent: AgentClient): Promise<SchedulerInput> {
   const { input } = await agent.apply([], { isDryRun: true });
-  if (input === null) {
-    throw unreachable("lb-agent on this host is an older release and cannot answer this");
-  }
+  assert(input !== null, "the answer to a dry run has no input of the scheduler");
   return input;
 }

@@ -19,7 +19,7 @@ export async function editSection<Name extends keyof typeof SECTIONS>(
   const config = await parseConfigText(text);
   if (isDeepStrictEqual(config[name], value)) return text;
   const generated = encodeClusterFile({ ...config, [name]: value });
-  // Both hosts need the same bytes, and an older release generates the whole file.
+  // A file that nobody has edited is generated again, with the comments of the new section.
   if (text === encodeClusterFile(config)) return generated;
   const [file, path] = [await openDocument(text), SECTIONS[name]];
   if (value === undefined) file.deleteIn(path);
@@ -40,7 +40,7 @@ export async function editTiming(text: string, wanted: Partial<SetupOptions>): P
     else if (file.hasIn(path)) file.deleteIn(path);
   };
   if ((profile ?? token) !== undefined) {
-    // `guest` is written as its numbers, which an older release reads too.
+    // `guest` is written as its numbers, as in a generated file.
     set(["profile"], profile === "guest" ? undefined : profile);
     set(["token_timeout_ms"], profile === "guest" ? String(PROFILE_TOKEN_MS.guest) : token);
   }

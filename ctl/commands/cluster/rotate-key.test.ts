@@ -55,12 +55,12 @@ suite("a key rotation", () => {
     assert.deepEqual(["add", "use xyz", "keep 1f"].map(parseKeyStep), [null, null, null]);
   });
 
-  test("changes nothing beside a node that ignores its steps", async () => {
+  test("changes nothing beside a node that offers no key", async () => {
     const ports = {
       say: () => {},
       offer: async () => parseKeyOffer([]),
       change: () => assert.fail(),
     };
-    await assert.rejects(rotateKey(["a", "b"], ports), /older release/);
+    await assert.rejects(rotateKey(["a", "b"], ports), /has not offered a key/);
   });
 });

@@ -8,7 +8,7 @@ import type { KeyOffer, KeyStep } from "../../../agent/wire/index.ts";
 import { failed } from "../../ctl-error.ts";
 
 export interface RotationPorts {
-  /** Null: the node cannot rotate keys. */
+  /** Null: its reply is no offer. */
   readonly offer: (node: string) => Promise<KeyOffer | null>;
   /** Resolves when the node uses the keys that follow from the step. */
   readonly change: (node: string, step: KeyStep) => Promise<unknown>;
@@ -23,9 +23,7 @@ export async function rotateKey(
   const look = async (node: string) => {
     const offer = await ports.offer(node);
     if (offer !== null) return offer;
-    throw failed(
-      `${node} runs an older release; update it, or use "authkey add", "use" and "drop"`,
-    );
+    throw failed(`${node} has not offered a key; use "authkey add", "use" and "drop"`);
   };
   const lookAtBoth = async () => [await look(first), await look(second)] as const;
   const found = await lookAtBoth();

@@ -254,7 +254,7 @@ async function converse(call: Call, wanted: Wanted, dialogue: Dialogue) {
   };
   try {
     await once(socket, "connect").catch(() => {
-      throw unreachable("lb-agent on this host is of an older release. Restart it to deploy.");
+      throw unreachable("lb-agent on this host takes no deployments. Restart it to deploy.");
     });
     // An error ends the lines, which is reported below.
     socket.on("error", () => {}).write(`${JSON.stringify(request)}\n`);

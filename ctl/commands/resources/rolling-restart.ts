@@ -14,7 +14,7 @@ import { type Call, isRoot } from "../call.ts";
 import { AsideRefusal, parseDrain, whileAside } from "../step-aside.ts";
 
 /** Refusals that waiting does not help against. The copy is restarted where it is. */
-const LASTING = ["address-stays", "peer-older"];
+const LASTING = ["address-stays"];
 
 interface Restart {
   readonly resource: string;

@@ -43,7 +43,7 @@ const REASONS: Readonly<Record<ListedReason | UncomparedReason, string>> = {
   application:
     "an application on the host; its packages and settings are not compared, " +
     "and its code only in a document root or in deploy_include",
-  "older-peer": "the other host runs an older release, or cannot inspect this server",
+  "older-peer": "the other host cannot inspect this server",
   unknown: "one host could not find it out",
   failed: "the comparison has failed",
 };

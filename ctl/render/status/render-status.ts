@@ -119,8 +119,8 @@ export function renderStatusNodes(status: ClusterStatus): string {
 }
 
 /**
- * The warnings: one for each cause, and before them any that no finding covers, as an agent of an
- * older release may send. They are printed last, where people look first.
+ * The warnings: one for each cause, and before them any that no finding covers. They are
+ * printed last, where people look first.
  */
 export function listWarnings(status: ClusterStatus, program = "lbctl"): readonly ShownLine[] {
   return [
@@ -201,10 +201,7 @@ const MBPS_OF_GBPS = 1000;
 
 /** Load and usage of the hosts, in two lines each. A host without these facts is left out. */
 export function hostsSection({ nodes }: ClusterStatus): readonly string[] {
-  // An agent of an older release sends no `host`.
-  const lines = nodes.flatMap(({ name, host = null }) =>
-    host === null ? [] : renderHost(name, host),
-  );
+  const lines = nodes.flatMap(({ name, host }) => (host === null ? [] : renderHost(name, host)));
   return titled("Hosts:", lines);
 }
 

@@ -299,7 +299,6 @@ function describeAiling(seen: Seen): Clause | null {
   const ofHost = node === "" ? undefined : HOST_AILMENTS[code];
   if (ofHost !== undefined) return { state: `${nameOf(seen, node)} ${ofHost}` };
   const ailment = AILMENTS[code];
-  // Older releases do not name the resource.
   if (ailment === undefined || resource === "")
     return { state: "The service is IN DANGER", detail: `: ${summary}` };
   const where = node === "" ? "" : ` on ${nameOf(seen, node)}`;

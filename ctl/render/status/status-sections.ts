@@ -287,10 +287,7 @@ export function startedAtMs(
   return Math.max(0, ...kept.map(({ startedWallMs = 0 }) => startedWallMs));
 }
 
-/**
- * The findings of a status. An agent of an older release, as during an upgrade, sends none: then
- * they are derived from the rest of the status.
- */
+/** The findings of a status. If it lists none, they are derived from its other members. */
 export function findingsOf(status: ClusterStatus): readonly Finding[] {
   return status.findings.length > 0 ? status.findings : listFindings(status);
 }

@@ -59,7 +59,8 @@ const TOKEN: Token = {
     configHash: "0123456789abcd",
     cibVersion: { adminEpoch: 1, epoch: 2, numUpdates: 3 },
     holds: ["192.0.2.1"],
-    release: "0.1.0",
+    release: "0.9.0",
+    stance: "idle",
   },
 };
 const MESSAGE: MessagePacket = {

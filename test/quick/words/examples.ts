@@ -125,6 +125,7 @@ const EVENT_FIELDS: Readonly<Record<EventCode, readonly string[]>> = {
   leaseLost: ['ip=192.0.2.10 reason="its lease ran out"'],
   linkChanged: ["nic=eth0"],
   meetingStalled: ['problem="its agent does not answer"'],
+  messageMalformed: ['peer=ip2 problem="a text that is no message"'],
   messageRefused: [],
   operationAbandoned: [],
   operationFinished: [ended("start", "webserver"), ended("monitor/10000", "webserver", FAILED)].map(

@@ -402,6 +402,7 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
 
   "an agent keeps crashing": [set({ peerEnds: [1, 2, 3, 4, 5] })],
   "no agreement": [within("meeting", { peerHello: null, problem: "its agent does not answer" })],
+  "a message is malformed": [within("meeting", { malformed: "a text that is no message" })],
   "messages are lost": [set({ channel: UNHEARD })],
   "large packets are lost": [
     set({ channel: { ...UNHEARD, path: { ...CHANNEL.path, answeredAt: NOW } } }),

@@ -7,7 +7,6 @@ import type {
   OperationRequest,
   ResourceId,
 } from "../../../agent/core/model/index.ts";
-import { DRAIN_META } from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";
 import { DRAIN_MOST_MS } from "../world/address-agent.ts";
 import type { Host } from "../world/host.ts";
@@ -30,8 +29,6 @@ interface Handover {
   isDisturbed: boolean;
   /** Since when the hosts have been able to end it. */
   ableSinceMs: number;
-  /** Time for which the cluster may hold the stop back. */
-  drainMs: number;
 }
 
 /** Follows the handovers of a run; each method throws a `Violation`. */
@@ -59,12 +56,11 @@ export class Handovers {
   }
 
   /** A host begins an operation. */
-  noteRun(host: Host, { resource, operation, timeoutMs, meta }: OperationRequest): void {
+  noteRun(host: Host, { resource, operation, timeoutMs }: OperationRequest): void {
     const hangs = host.troubles.get(`${resource} ${operation}`) === "hangs";
     if (hangs) this.#hangsUntilMs = this.#now + timeoutMs;
     if (operation === "migrate_to" && host.active.has(resource)) this.#begin(host, resource);
     const handover = this.#open.get(resource);
-    if (handover && meta?.[DRAIN_META]) handover.drainMs = Number(meta[DRAIN_META]);
     if (operation === "migrate_from" && handover?.phase === "offered") handover.phase = "taking";
     if (operation !== "stop") return;
     // A node drops in the very event in which it loses its peer
@@ -155,8 +151,7 @@ export class Handovers {
       const { isDisturbed, phase, source } = handover;
       const isKept = isDisturbed && (phase !== "shared" || checks.isLeftAlone(resource));
       if (!isAble || isKept) handover.ableSinceMs = this.#now;
-      const limitMs =
-        DRAIN_MOST_MS + SLACK_MS + handover.drainMs + (isDisturbed ? 2 * tokenTimeoutMs : 0);
+      const limitMs = DRAIN_MOST_MS + SLACK_MS + (isDisturbed ? 2 * tokenTimeoutMs : 0);
       const { arrivalMs, leavingMs } = network.path;
       handover.isProviderAmiss ||= network.provider.mood !== "works";
       const waitsMs = arrivalMs + leavingMs + (handover.isProviderAmiss ? PROVIDER_WAIT_MS : 0);
@@ -171,7 +166,7 @@ export class Handovers {
     const isWaking = this.#now - source.resumedAtMs <= WAKING_MS;
     // An address that somebody has just deleted is back only for the moment of its renewal.
     const isDisturbed = isWaking || source.putBack.has(resource);
-    const calm = { isDisturbed, ableSinceMs: this.#now, drainMs: 0 };
+    const calm = { isDisturbed, ableSinceMs: this.#now };
     const handover: Handover = { source, target, phase: "begun", ...calm };
     this.#open.set(resource, handover);
     return handover;

@@ -225,7 +225,7 @@ function stop(call: AddressCall, done: Done): void {
   else life.after(call.path.leavingMs + dice.between(DRAIN_LEAST_MS, DRAIN_MOST_MS), end);
 }
 
-/** Null: the peer is of an older release, or this is no planned move. */
+/** Null: this is no planned move. */
 function drainLimitOf({ meta }: OperationRequest): number | null {
   const text = meta?.[DRAIN_LIMIT_META];
   return text === undefined ? null : Number(text);

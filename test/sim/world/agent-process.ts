@@ -8,26 +8,24 @@ import {
   mayRepairHere,
 } from "../../../agent/core/agent/index.ts";
 import { firstCib } from "../../../agent/core/configuration/index.ts";
-import type {
-  AgentEffect,
-  AgentEvent,
-  ApiReply,
-  ApiRequest,
-  ClusterConfig,
-  HeartbeatReport,
-  MessagePacket,
-  OperationOutcome,
-  OperationRequest,
-  ProbeTarget,
-  ResourceId,
-  Token,
-  TokenFacts,
-  WitnessAnswer,
-} from "../../../agent/core/model/index.ts";
 import {
+  type AgentEffect,
+  type AgentEvent,
+  type ApiReply,
+  type ApiRequest,
   type Cib,
+  type ClusterConfig,
+  type HeartbeatReport,
   listPrimitives,
+  type MessagePacket,
+  type OperationOutcome,
+  type OperationRequest,
+  type ProbeTarget,
+  type ResourceId,
   requestsOfStart,
+  type Token,
+  type TokenFacts,
+  type WitnessAnswer,
   withoutProperties,
 } from "../../../agent/core/model/index.ts";
 import { type Driver, openDriver } from "../../../agent/driver/index.ts";
@@ -154,7 +152,7 @@ export class AgentProcess {
       {
         config,
         localNode: host.name,
-        release: "0.1.0",
+        release: host.release,
         configHash: "0",
         cib:
           host.disk.content.cib ?? withoutRecovery(firstCib(config.nodes.map(({ name }) => name))),
@@ -193,8 +191,7 @@ export class AgentProcess {
     this.#post({ kind: "requested", requestId, request });
   }
 
-  receive(sent: MessagePacket): void {
-    const packet = this.#ports.host.drains.asReceived(sent);
+  receive(packet: MessagePacket): void {
     this.life.receive(() => this.#take({ kind: "packetReceived", packet }));
   }
 
@@ -452,12 +449,6 @@ export class AgentProcess {
         },
       },
       drillFaults: { strike: () => {} },
-      connections: {
-        count: () => {
-          const count = host.drains.connections;
-          this.life.after(1, () => this.#post({ kind: "connectionsCounted", count }));
-        },
-      },
       drains: host.drains.open(
         this.life,
         (facts) => this.#post({ kind: "drainsMeasured", facts }),

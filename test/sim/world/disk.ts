@@ -3,7 +3,6 @@ import {
   type CibNotes,
   NO_NOTES,
   type PeerExemptions,
-  type ResourceId,
   renderCibVersion,
   type StoredPromises,
   type UnsharedChange,
@@ -28,8 +27,6 @@ export interface DiskContent {
   unshared: readonly UnsharedChange[];
   /** Absent: there is no file. */
   peerMark?: PeerExemptions;
-  /** The same file as release 0.5.0 has it. */
-  leftOnPeer: readonly ResourceId[];
   ringSeq: number;
   /** Kept in one file with it. */
   leftRing?: number;
@@ -38,10 +35,6 @@ export interface DiskContent {
 
 /** How a disk works at present. */
 export type DiskMood = "well" | "slow" | "failing";
-
-interface OlderDisk {
-  writeLeftOnPeer(ids: readonly ResourceId[]): void;
-}
 
 interface Write {
   readonly land: () => void;
@@ -59,7 +52,6 @@ export class SimulatedDisk {
     formerCib: null,
     setAside: [],
     unshared: [],
-    leftOnPeer: [],
     ringSeq: 0,
     promises: { isGiven: false, isHeld: false },
   };
@@ -83,7 +75,7 @@ export class SimulatedDisk {
   }
 
   /** The port of one agent process; `kernel` is the host's life, which carries out the writes. */
-  open(agent: Life, kernel: Life): Disk & OlderDisk {
+  open(agent: Life, kernel: Life): Disk {
     const write = (what: string, land: () => void, done: Write["done"]): void => {
       if (this.mood === "failing") {
         const problem = `${what}: not written: no space left on device`;
@@ -120,9 +112,6 @@ export class SimulatedDisk {
           this.content.promises = promises;
         };
         write("promises", land, done);
-      },
-      writeLeftOnPeer: (ids) => {
-        if (this.mood !== "failing") this.content.leftOnPeer = ids;
       },
       writePeerMark: (mark, done) => {
         const land = (): void => {

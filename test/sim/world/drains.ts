@@ -4,7 +4,6 @@ import type {
   DrainFacts,
   DrainOrder,
   DrainPackets,
-  MessagePacket,
   ResourceId,
 } from "../../../agent/core/model/index.ts";
 import type { PoolState } from "../../../base/index.ts";
@@ -24,8 +23,7 @@ export interface SimulatedDrain {
 interface Keeper {
   readonly life: Life;
   readonly post: (facts: DrainFacts) => void;
-  /** Absent for the agent of release 0.4.0 in a mixed pair. */
-  readonly postPackets: ((packets: DrainPackets) => void) | undefined;
+  readonly postPackets: (packets: DrainPackets) => void;
   isCounting: boolean;
   isLooking: boolean;
 }
@@ -33,8 +31,6 @@ interface Keeper {
 export class SimulatedDrains {
   /** Open connections of clients to this host. They last until a scenario ends them. */
   connections = 1;
-  /** True: the peer passes for release 0.3.0, whose hello has no report of drains. */
-  hasOlderPeer = false;
   readonly draining = new Map<ResourceId, SimulatedDrain>();
   /** Each with the reason why it does not work; "": it does. */
   readonly forwarding = new Map<ResourceId, string>();
@@ -64,7 +60,7 @@ export class SimulatedDrains {
   open(
     life: Life,
     post: Keeper["post"],
-    postPackets?: Keeper["postPackets"],
+    postPackets: Keeper["postPackets"],
   ): { carryOut(order: DrainOrder): void } {
     this.#keeper = { life, post, postPackets, isLooking: false, isCounting: false };
     if (this.draining.size + this.forwarding.size > 0) life.after(0, () => this.#tell());
@@ -97,13 +93,6 @@ export class SimulatedDrains {
     this.forwarding.set(resource, "");
     this.#forwarded.delete(resource);
     this.#tell();
-  }
-
-  /** A packet as it arrives from the peer. */
-  asReceived(packet: MessagePacket): MessagePacket {
-    if (!this.hasOlderPeer) return packet;
-    const text = Buffer.from(packet.bytes).toString("latin1").replace("drainReport", "otherMember");
-    return { ...packet, bytes: Buffer.from(text, "latin1") };
   }
 
   /** `nft flush ruleset`. */
@@ -148,7 +137,7 @@ export class SimulatedDrains {
         }));
       const forwarded = read(this.forwarding.keys(), this.#forwarded);
       const arrived = read(this.draining.keys(), this.#arrived);
-      keeper.postPackets?.({ forwarded, arrived, ageMs: 0 });
+      keeper.postPackets({ forwarded, arrived, ageMs: 0 });
       keeper.isCounting = false;
       this.#planCount(COUNT_MS);
     });

@@ -1,12 +1,13 @@
 // One host: what is true of it, whatever the nodes believe, and the processes that run on it.
 
-import type {
-  Cib,
-  ClusterNode,
-  NodeName,
-  OperationRequest,
-  OwnershipRecord,
-  ResourceId,
+import {
+  type Cib,
+  type ClusterNode,
+  type NodeName,
+  type OperationRequest,
+  type OwnershipRecord,
+  RELEASE,
+  type ResourceId,
 } from "../../../agent/core/model/index.ts";
 import type { Dice } from "../dice.ts";
 import { HandoverTraces } from "./address-agent.ts";
@@ -89,6 +90,8 @@ export interface HostPorts {
 
 /** One host. Fields are the truth; methods change it and tell the checks. */
 export class Host {
+  /** The release that its next agent reports. */
+  release: string = RELEASE;
   readonly side: Side;
   readonly id: number;
   readonly name: NodeName;

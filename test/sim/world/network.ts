@@ -198,11 +198,6 @@ export class Network {
     return knowsNeighbours ? { neighbours: "silent", reach } : { reach };
   }
 
-  /** The same for the agent of release 0.8.0, which mixed-pair.ts runs on this network. */
-  askNeighbours(side: Side): NeighboursFound | undefined {
-    return this.probeNeighbours({ side, knowsNeighbours: true, hasClients: false }).neighbours;
-  }
-
   /** A host announces an address. Clients follow it, unless its switch port drops that. */
   announce(resource: ResourceId, side: Side): void {
     if (this.cuts.port[side] === 0) this.announced.set(resource, side);

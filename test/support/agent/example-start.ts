@@ -20,7 +20,7 @@ export const EXAMPLE_CONFIG: ClusterConfig = {
 export const EXAMPLE_START: AgentStart = {
   config: EXAMPLE_CONFIG,
   localNode: "ip1",
-  release: "0.1.0",
+  release: "0.9.0",
   configHash: "h",
   cib: emptyCib(["ip1", "ip2"]),
   setAside: [],

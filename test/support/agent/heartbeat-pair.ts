@@ -43,7 +43,8 @@ export const FACTS: TokenFacts = {
   configHash: "00000000000001",
   cibVersion: { adminEpoch: 0, epoch: 1, numUpdates: 0 },
   holds: [],
-  release: "0.1.0",
+  release: "0.9.0",
+  stance: "idle",
 };
 
 /** Runs `ip` and returns what it prints. */

@@ -19,7 +19,8 @@ export const WELL: TokenFacts = {
   configHash: "00000000000001",
   cibVersion: { adminEpoch: 0, epoch: 1, numUpdates: 0 },
   holds: ["192.0.2.9"],
-  release: "0.1.0",
+  release: "0.9.0",
+  stance: "idle",
 };
 
 /** Token timeout of all simulated nodes without a file of their own. */

@@ -14,7 +14,6 @@ import { asideOf, findAside, hasEnded, isInForce } from "../queries/asides.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
 import {
   drainReportOf,
-  drainsInBackground,
   findDrainProblem,
   findTransparentServer,
   isDraining,
@@ -33,7 +32,6 @@ import { ASIDES_MAX, makeRoom, orderAside } from "../updates/aside-updates.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
-import { isStopHeldBack, watchHeldStop } from "./older-peer-drain.ts";
 
 // Carries orders to step aside through their phases, and tells the plan, the peer and clients.
 
@@ -79,7 +77,6 @@ export function settleAsides(state: AgentState, now: Instant): AgentStep {
   return inTurn(state, [
     // One after the other: each sees what became of those before it.
     ...state.asides.map((aside) => (next: AgentState) => advance(next, aside, now)),
-    (next) => watchHeldStop(next, now),
     (next) => share(next, now),
     (next) => answerAskers(next, now),
   ]);
@@ -173,19 +170,15 @@ function judgeAside(state: AgentState, aside: Aside, now: Instant): Aside | null
   if (hasEnded(aside)) return now < asideEndsAt(aside) ? aside : null;
   if (now >= asideEndsAt(aside)) return enter(aside, "over", now);
   const absence = aside.phase === "aside" ? null : findAbsence(state);
-  if (absence?.reason === "peer-away" && mayMeetSoon(state, aside, now)) return aside;
+  if (absence !== null && mayMeetSoon(state, aside, now)) return aside;
   if (absence !== null) return enter(aside, "refused", now, absence);
   if (!isDcHere(state)) return aside;
   return aside.phase === "waiting" ? begin(state, aside, now) : follow(state, aside, now);
 }
 
 function findAbsence(state: AgentState): Reason | null {
-  const { name } = state.identity.peer;
-  if (!hasPeer(state) || !isMeetingOver(state)) {
-    return { reason: "peer-away", text: `${name} is away` };
-  }
-  if (state.meeting.peerHello?.stepsAside === true) return null;
-  return { reason: "peer-older", text: `${name} runs an older release; update it first` };
+  if (hasPeer(state) && isMeetingOver(state)) return null;
+  return { reason: "peer-away", text: `${state.identity.peer.name} is away` };
 }
 
 /** An agent that is restarted with its server may get the order before it has met its peer. */
@@ -274,11 +267,7 @@ function follow(state: AgentState, aside: Aside, now: Instant): Aside {
       ? awaitDrain(state, aside, now)
       : aside;
   }
-  const isHeld = isStopHeldBack(state);
-  if (isHeld && now < aside.sinceAt + drainMs) {
-    return aside.phase === "draining" ? aside : { ...aside, phase: "draining" };
-  }
-  if (isHeld || aside.phase === "draining") {
+  if (aside.phase === "draining") {
     return enter({ ...aside, order: { ...aside.order, drainMs: 0 } }, "leaving", now, why);
   }
   const isLate = now >= aside.sinceAt + drainMs + MOVE_MAX_MS;
@@ -296,7 +285,7 @@ function awaitDrain(state: AgentState, aside: Aside, now: Instant): Aside {
     const isKnown = phase === "draining" && connections === aside.connections;
     return isKnown ? aside : { ...aside, phase: "draining", connections };
   }
-  if (phase !== "draining" || !drainsInBackground(state)) {
+  if (phase !== "draining") {
     return enter(aside, "aside", now, { reason, text });
   }
   const hasFailed = order.drainMs > 0 && reason === "" && problem !== "";

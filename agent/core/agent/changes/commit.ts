@@ -20,7 +20,6 @@ import {
   type CibNotes,
   compareCibVersion,
   type Deadline,
-  NO_NOTES,
   renderCibVersion,
   type Unconfirmed,
   type UnsharedChange,
@@ -101,14 +100,13 @@ export function noteWrittenHere(
   const written = { ...state, diskProblem: problem, isCibUnwritten: problem !== null, openCommit };
   // Before the meeting is over the peer may have a newer configuration; the hellos decide that.
   const isAlone = !hasPeer(state) || !isMeetingOver(state);
-  const { next: cib } = open;
-  const message = { kind: "cib", commitId: open.writeId, cib, notes: open.cibNotes } as const;
+  const { next: cib, cibNotes: notes } = open;
+  const message = { kind: "cib", commitId: open.writeId, cib, notes } as const;
   if (problem !== null) {
-    const isPeerAble = !isAlone && state.meeting.peerHello?.storesOnlyCopy === true;
     return inTurn(written, [
       (next) => perform(next, log("error", "cibWriteFailed", { problem })),
       (next) =>
-        isPeerAble ? send(next, { ...message, isOnlyCopy: true }, now) : failCommit(next, "", now),
+        isAlone ? failCommit(next, "", now) : send(next, { ...message, isOnlyCopy: true }, now),
     ]);
   }
   if (isAlone) return finishCommit(written, { savedOnPeer: false, problem: null, now });
@@ -266,7 +264,7 @@ export function acceptCib(
     return send(state, { kind: "cibStored", commitId, problem }, now);
   }
   const { id: writeId, taken } = takeId(state);
-  const { commitId, cib, notes = NO_NOTES, isOnlyCopy = false } = message;
+  const { commitId, cib, notes, isOnlyCopy = false } = message;
   const { setAside, again, effects } = giveWay(state, cib);
   const adopting = { writeId, commitId, cib, cibNotes: notes, isOnlyCopy };
   return inTurn({ ...taken, adopting, setAside, unshared: [] }, [

@@ -2,7 +2,7 @@
 import type { Instant } from "../../../../base/index.ts";
 import { describeCorrections, listCorrections } from "../../../../migrations/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
-import { readProperty } from "../../model/index.ts";
+import { hasSafeDefaults, readProperty } from "../../model/index.ts";
 import { hasFencing } from "../queries/fencing-due.ts";
 import { listStateful } from "../queries/moving-resources.ts";
 import { hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
@@ -22,7 +22,7 @@ export function settleCorrections(state: AgentState, now: Instant): AgentStep {
   }
   const isLeading = hasPeer(state) && isDcHere(state) && isMeetingOver(state);
   const isIdle = commits.length === 0 && openCommit === null && adopting === null;
-  if (!isLeading || !isIdle || meeting.peerHello?.hasSafeDefaults !== true) {
+  if (!isLeading || !isIdle || !hasSafeDefaults(meeting.peerHello)) {
     return withoutEffects(state);
   }
   const corrections = listCorrections(cib);

@@ -17,7 +17,7 @@ import type {
 } from "../../model/index.ts";
 import { listCloned, planOnce } from "../../scheduler/index.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
-import { hasPeer } from "../queries/ring-members.ts";
+import { explainPeerTooOld, hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
 import { answer } from "../updates/answer.ts";
@@ -211,7 +211,8 @@ export function forward(
     return answer(state, asker, { kind: "failed", text }, now);
   }
   if (!hasPeer(state) || state.dc === null) {
-    const text = "no DC yet: the nodes are still agreeing on one; try again in a moment";
+    const soon = "no DC yet: the nodes are still agreeing on one; try again in a moment";
+    const text = explainPeerTooOld(state) ?? soon;
     return answer(state, asker, { kind: "failed", text }, now);
   }
   if (state.forwarded.length >= FORWARDED_MAX) {

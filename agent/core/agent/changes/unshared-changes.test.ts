@@ -155,7 +155,7 @@ suite("changes that a split has cost", () => {
       [UNSTANDBY],
     );
     assert.deepEqual(after(2), { setAside: [], again: [], effects: [] });
-    assert.deepEqual(giveWay(unstandby, winner).again, [], "an older release does not say when");
+    assert.deepEqual(giveWay(unstandby, winner).again, [], "without a time it is not made again");
   });
 
   test("a command without effect is not made again after a later one that the DC has", () => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { EXAMPLE_HELLO } from "../../../../test/support/agent/example-hello.ts";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { openChannel } from "../../messaging/index.ts";
 import {
@@ -39,23 +40,14 @@ const PAIR: Cib = { ...emptyCib(["ip1", "ip2"]), resources: [WEB] };
 const DOWN: DeepFinding = { checks: ["page"], groups: ["app (192.0.2.9:80)"] };
 const WELL: DeepFinding = { checks: [], groups: null };
 
-/** Who the peer is that the node has met; null: none. */
-type Peer = { readonly answersDeep?: true } | null;
+/** Null: the node is alone. */
+type Peer = "met" | null;
 
 /** A node whose monitor of web runs, in a ring with this peer. */
 function monitoring(cib: Cib, peer: Peer, ...ids: readonly string[]): AgentState {
   const alone = initialAgent({ ...EXAMPLE_START, cib }, NOW, WALL_MS);
   const ring = { representative: 1, seq: 4 };
-  const hello = {
-    kind: "hello",
-    stamp: { version: cib.version, lineage: [], lastChange: cib.lastChange, digest: "" },
-    memberForMs: 1000,
-    wasDc: false,
-    active: [],
-    history: { node: "ip2", resources: [], failcounts: [], attributes: {} },
-    release: "0.1.0",
-    ...peer,
-  } as const;
+  const hello = EXAMPLE_HELLO;
   const joined: AgentState = {
     ...alone,
     survey: "done",
@@ -128,10 +120,8 @@ function told(effects: readonly AgentEffect[], kind: string): readonly string[] 
 }
 
 suite("a deep check that fails", () => {
-  const met = { answersDeep: true } as const;
-
   test("counts as nothing before the peer has answered, and the peer is asked in time", () => {
-    const step = reported(monitoring(PAIR, met), 1);
+    const step = reported(monitoring(PAIR, "met"), 1);
     assert.equal(resultOf(step), "none");
     const [question = ""] = told(step.effects, "askDeep");
     assert.match(question, /"resource":"web","checkLevel":10,"withinMs":2400/);
@@ -147,7 +137,7 @@ suite("a deep check that fails", () => {
     ["answers 503, not known there", 190, null, /^190 page: answered 503$/, 0],
   ] as const) {
     test(`and ${what} counts as it should`, () => {
-      const step = answered(reported(monitoring(PAIR, met), status), finding);
+      const step = answered(reported(monitoring(PAIR, "met"), status), finding);
       assert.match(resultOf(step), result);
       assert.equal(failuresOf(step), failures);
       assert.equal(deepDeadline(step.state), null);
@@ -157,7 +147,7 @@ suite("a deep check that fails", () => {
   test("without a threshold a gateway error stays degraded, and is said not to move", () => {
     for (const threshold of ["INFINITY", "0"]) {
       const web = { ...WEB, meta: { "migration-threshold": threshold } };
-      const state = monitoring({ ...PAIR, resources: [web] }, met);
+      const state = monitoring({ ...PAIR, resources: [web] }, "met");
       const gateway = answered(reported(state, 190), WELL);
       const words = "page: answered 503; passes from ip2, but no migration-threshold";
       assert.equal(resultOf(gateway), `190 ${words}`);
@@ -167,12 +157,12 @@ suite("a deep check that fails", () => {
 
   test("a failure that is no answer of a gateway is not blamed on members without evidence", () => {
     const deep = { checks: ["page"], groups: [] };
-    const step = answered(reported(monitoring(PAIR, met), 1, { deep }), DOWN);
+    const step = answered(reported(monitoring(PAIR, "met"), 1, { deep }), DOWN);
     assert.equal(resultOf(step), "190 fails the same way on both nodes: page: answered 503");
   });
 
   test("status and log say it; the log says it once", () => {
-    const first = answered(reported(monitoring(PAIR, met), 1), DOWN);
+    const first = answered(reported(monitoring(PAIR, "met"), 1), DOWN);
     const lines = first.effects.filter((effect) => effect.kind === "log");
     assert.deepEqual(
       lines.map(({ event }) => event),
@@ -192,7 +182,7 @@ suite("a deep check that fails", () => {
     const warnings = ({ effects }: AgentStep) =>
       effects.filter((one) => one.kind === "log" && one.event === "deepCheckJudged").length;
     const reason = "page: answered 502";
-    const first = answered(reported(monitoring(PAIR, met), 190, { reason }), DOWN);
+    const first = answered(reported(monitoring(PAIR, "met"), 190, { reason }), DOWN);
     const other = answered(reported(first.state, 190), DOWN);
     assert.match(resultOf(other), /answered 503$/);
     const unknown = answered(reported(other.state, 190), null);
@@ -201,7 +191,7 @@ suite("a deep check that fails", () => {
   });
 
   test("a peer that does not answer in time is waited for no longer", () => {
-    const asked = reported(monitoring(PAIR, met), 1);
+    const asked = reported(monitoring(PAIR, "met"), 1);
     const early = settleDeepChecks(asked.state, NOW + TIMEOUT_MS / 2 - 1);
     assert.equal(resultOf(early), "none");
     const late = settleDeepChecks(asked.state, NOW + TIMEOUT_MS / 2);
@@ -212,16 +202,10 @@ suite("a deep check that fails", () => {
     assert.equal(resultOf(dropped), "1 page: answered 503");
   });
 
-  test("an older peer is not asked, and the check counts as it was reported", () => {
-    const step = reported(monitoring(PAIR, {}), 1);
-    assert.deepEqual(told(step.effects, "askDeep"), []);
-    assert.equal(resultOf(step), "1 page: answered 503");
-  });
-
   test("a node that is alone, or whose peer is in standby, is degraded", () => {
     const alone = reported(monitoring(PAIR, null), 1);
     assert.equal(resultOf(alone), "190 ip2 could not take over: page: answered 503");
-    const state = monitoring(PAIR, met);
+    const state = monitoring(PAIR, "met");
     const attributes = { standby: "on" };
     const standby = { ...state, peerHistory: { ...state.peerHistory, attributes } };
     assert.match(resultOf(reported(standby, 1)), /^190 ip2 could not take over/);
@@ -238,7 +222,7 @@ suite("a deep check that fails", () => {
       lastFailureAt: NOW,
       lastFailureAtWallMs: WALL_MS,
     };
-    const begun = begin(monitoring(cib, met), start);
+    const begun = begin(monitoring(cib, "met"), start);
     const orderId = Math.max(...begun.orders.keys());
     const started = reported(begun, 0, { orderId }).state;
     const running = begin(started, orderOf(cib, "web"));
@@ -252,7 +236,7 @@ suite("a deep check that fails", () => {
   });
 
   test("with the ring the question ends", () => {
-    const { state } = reported(monitoring(PAIR, met), 1);
+    const { state } = reported(monitoring(PAIR, "met"), 1);
     const ring = {
       ring: { representative: 1, seq: 8 },
       hasPeer: false,
@@ -263,7 +247,7 @@ suite("a deep check that fails", () => {
   });
 
   test("a shallow failure meanwhile counts at once", () => {
-    const { state } = reported(monitoring(PAIR, met), 1);
+    const { state } = reported(monitoring(PAIR, "met"), 1);
     const outcome = { kind: "exited", status: 7 } as const;
     const report = { orderId: ORDERS_ID, outcome, ranForMs: 1, reason: "gone", wasRepaired: false };
     const step = acceptOperation(state, report, { now: NOW, wallMs: WALL_MS });
@@ -275,7 +259,7 @@ suite("a deep check that fails", () => {
   test("one question at a time; the next one follows the answer", () => {
     const other = { ...WEB, id: "other" };
     const cib = { ...PAIR, resources: [WEB, other] };
-    const first = reported(monitoring(cib, met, "other"), 1);
+    const first = reported(monitoring(cib, "met", "other"), 1);
     const second = reported(first.state, 1, { orderId: ORDERS_ID + 1 });
     assert.deepEqual(told(second.effects, "askDeep"), []);
     const step = then(answered(second, DOWN), (next) => settleDeepChecks(next, NOW + 20));
@@ -286,9 +270,9 @@ suite("a deep check that fails", () => {
     const clone = { kind: "clone", id: "web-clone", child: WEB, meta: {} } as const;
     const address = { ...WEB, id: "ip" };
     const cib: Cib = { ...PAIR, resources: [clone, address] };
-    const passive = answered(reported(monitoring(cib, met), 190), WELL);
+    const passive = answered(reported(monitoring(cib, "met"), 190), WELL);
     assert.equal(resultOf(passive), "190 page: answered 503");
-    const state = monitoring(cib, met);
+    const state = monitoring(cib, "met");
     const start = { ...orderOf(cib, "ip"), operation: "start", intervalMs: 0 };
     const active = answered(reported(begin(state, start), 190), WELL);
     assert.match(resultOf(active), /^1 .*passes from ip2$/);
@@ -299,7 +283,7 @@ suite("a deep check that fails", () => {
     const agent = { standard: "stonith", provider: null, type: "fence_virsh" } as const;
     const cib: Cib = { ...PAIR, resources: [clone, { ...WEB, id: "fence", agent }] };
     const start = { ...orderOf(cib, "fence"), operation: "start", intervalMs: 0 };
-    const passive = begin(monitoring(cib, met), start);
+    const passive = begin(monitoring(cib, "met"), start);
     assert.equal(resultOf(answered(reported(passive, 190), WELL)), "190 page: answered 503");
   });
 });
@@ -310,7 +294,7 @@ suite("a peer that asks about a deep check", () => {
     acceptDeepQuery(state, { askId, question }, NOW);
 
   test("is answered what was found, by this node's own configuration", () => {
-    const step = asked(monitoring(PAIR, {}));
+    const step = asked(monitoring(PAIR, "met"));
     const [effect] = step.effects;
     assert.ok(effect?.kind === "lookDeep");
     assert.deepEqual([effect.order.checkLevel, effect.order.timeoutMs], [10, 2400]);
@@ -322,15 +306,15 @@ suite("a peer that asks about a deep check", () => {
   });
 
   test("hears at once that nothing is known while this node looks already, or has no such", () => {
-    const second = asked(asked(monitoring(PAIR, {})).state, 8);
+    const second = asked(asked(monitoring(PAIR, "met")).state, 8);
     assert.match(told(second.effects, "deepAnswer")[0] ?? "", /"askId":8,"finding":null/);
     const unknown = { askId: 9, question: { ...question, resource: "nobody" } };
-    const step = acceptDeepQuery(monitoring(PAIR, {}), unknown, NOW);
+    const step = acceptDeepQuery(monitoring(PAIR, "met"), unknown, NOW);
     assert.match(told(step.effects, "deepAnswer")[0] ?? "", /"askId":9,"finding":null/);
   });
 
   test("is not answered in the next ring", () => {
-    const { state } = asked(monitoring(PAIR, {}));
+    const { state } = asked(monitoring(PAIR, "met"));
     const next = { ...state, ring: state.ring === null ? null : { ...state.ring } };
     const lookId = state.deepQueries.looking?.lookId ?? assert.fail();
     const step = acceptDeepLook(next, { lookId, finding: DOWN }, NOW);

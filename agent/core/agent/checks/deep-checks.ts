@@ -4,7 +4,6 @@
  * docs/develop/watch-and-rating.md#deep-checks.
  *
  *   reported ──no node could take over──▶ degraded
- *      ├──an older peer──▶ counts as reported
  *      └──asked──▶ ──fails there too──▶ degraded
  *             ├──passes there──▶ failed, where clients are served
  *             └──no answer in time──▶ counts as reported
@@ -154,8 +153,7 @@ function asHeld(state: AgentState, report: OperationReport, wallMs: number): Hel
 }
 
 function canAsk(state: AgentState): boolean {
-  if (isAlone(state) || state.channel === null) return false;
-  return state.meeting.peerHello?.answersDeep === true;
+  return !isAlone(state) && state.channel !== null;
 }
 
 /** True when nothing can move to the peer now: a failure could only stop what still works. */

@@ -41,9 +41,7 @@ export function excuseFailure(
 /** False where only a failure can bring the service to the other node. */
 function mayWait(state: AgentState, resource: ResourceId, now: Instant): boolean {
   if (!hasPeer(state)) return true;
-  // A DC of an older release would leave the address on this node.
-  const { peerHello } = state.meeting;
-  if (isForEveryNode(state.cib, resource)) return peerHello === null || !!peerHello.knowsDiskWaits;
+  if (isForEveryNode(state.cib, resource)) return true;
   const counted = state.localHistory.failcounts.filter((one) => one.resource === resource);
   const count = counted.reduce((sum, one) => sum + one.count, 1);
   const wouldMove = count >= (migrationThreshold(state, resource, now) || INFINITY_SCORE);

@@ -28,26 +28,30 @@ suite("facts of the hosts in the status", () => {
     const first = stepAgent(start, { ...looked, hostFacts: FACTS }, 0).state;
     const second = stepAgent(first, looked, 0).state;
     const there = { ...FACTS, loadHundredths: 300 };
-    const both = acceptPeerInspection(second, { inspection: INSPECTION, hostFacts: there }, 0);
+    const both = acceptPeerInspection(
+      second,
+      { wallMs: 0, inspection: INSPECTION, hostFacts: there },
+      0,
+    );
     assert.deepEqual(hosts(both.state), [
       ["ip1", FACTS],
       ["ip2", there],
     ]);
   });
 
-  test("a peer of an older release has none, and one of a former ring no more", () => {
+  test("a peer that does not know them yet has none, and one of a former ring no more", () => {
     const start = initialAgent(EXAMPLE_START, 0, 0);
-    const message = { inspection: INSPECTION, hostFacts: FACTS };
+    const message = { wallMs: 0, inspection: INSPECTION, hostFacts: FACTS };
     const { state } = acceptPeerInspection(start, message, 0);
-    const older = acceptPeerInspection(state, { inspection: null }, 0).state;
+    const unknown = acceptPeerInspection(state, { wallMs: 0, inspection: null }, 0).state;
     const parted = { ...state, inspections: inspectionsAfterRing(state.inspections) };
-    for (const one of [start, older, parted]) assert.deepEqual(hosts(one)[1], ["ip2", null]);
+    for (const one of [start, unknown, parted]) assert.deepEqual(hosts(one)[1], ["ip2", null]);
   });
 
   test("a host that runs short is warned of, wherever it is", () => {
     const memory = { totalBytes: 8 * GIB, availableBytes: GIB / 10 };
     const start = initialAgent(EXAMPLE_START, 0, 0);
-    const message = { inspection: INSPECTION, hostFacts: { ...FACTS, memory } };
+    const message = { wallMs: 0, inspection: INSPECTION, hostFacts: { ...FACTS, memory } };
     const { findings, warnings } = describeStatus(acceptPeerInspection(start, message, 0).state, 0);
     assert.ok(findings.some(({ code }) => code === "short-of-memory"));
     assert.ok(warnings.some((line) => line.startsWith("ip2 is short of memory: 102 MiB")));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Obstacle } from "../../../../base/index.ts";
+import { EXAMPLE_HELLO } from "../../../../test/support/agent/example-hello.ts";
 import { EXAMPLE_CONFIG } from "../../../../test/support/agent/example-start.ts";
 import { recordResult } from "../../history/index.ts";
 import { openChannel } from "../../messaging/index.ts";
@@ -45,6 +46,11 @@ const BLOCKER: Obstacle = {
   onlyShows: true,
 };
 
+/** The state after a report of the peer, whose clock is right. */
+function inspectedThere(state: AgentState, found: Inspection | null, now: number) {
+  return acceptPeerInspection(state, { inspection: found, wallMs: now + state.wallAheadMs }, now);
+}
+
 /** A node whose peer is a member of the ring, with which it has met. */
 function member(): AgentState {
   const start = {
@@ -58,15 +64,7 @@ function member(): AgentState {
   };
   const state = initialAgent(start, NOW, WALL_MS);
   const ring = { representative: 1, seq: 4 };
-  const hello = {
-    kind: "hello",
-    stamp: { version: CIB.version, lineage: CIB.lineage, lastChange: CIB.lastChange, digest: "" },
-    memberForMs: 1000,
-    wasDc: false,
-    active: [],
-    history: { node: "ip2", resources: [], failcounts: [], attributes: {} },
-    release: "0.1.0",
-  } as const;
+  const hello = EXAMPLE_HELLO;
   return {
     ...state,
     survey: "done",
@@ -120,7 +118,7 @@ suite("what the nodes find out about themselves", () => {
   });
 
   test("an inspection that has not changed is not compared again", () => {
-    const met = acceptPeerInspection(member(), { inspection: inspection([], "2") }, NOW);
+    const met = inspectedThere(member(), inspection([], "2"), NOW);
     const { state } = inspected(met.state, inspection([]));
     const comparison = compareNodes(state);
     assert.equal(comparison?.differences.length, 1);
@@ -224,7 +222,7 @@ suite("readiness in the status", () => {
   });
 
   test("what blocks makes a node not ready, and says what and how to mend it", () => {
-    const { state } = acceptPeerInspection(member(), { inspection: inspection([BLOCKER]) }, NOW);
+    const { state } = inspectedThere(member(), inspection([BLOCKER]), NOW);
     const found = readinessOf(state, "ip2");
     assert.equal(found.state, "notReady");
     assert.deepEqual(found.findings, [findingOfObstacle("ip2", "web", BLOCKER)]);
@@ -232,7 +230,7 @@ suite("readiness in the status", () => {
 
   test("warnings leave it ready", () => {
     const finding = { ...BLOCKER, severity: "warns" } as const;
-    const { state } = acceptPeerInspection(member(), { inspection: inspection([finding]) }, NOW);
+    const { state } = inspectedThere(member(), inspection([finding]), NOW);
     assert.equal(readinessOf(state, "ip2").state, "ready");
   });
 
@@ -264,11 +262,7 @@ suite("readiness in the status", () => {
 
   /** The peer could not start the resource at `NOW`, and was looked at before or after it. */
   function afterFailure(findings: readonly Obstacle[], lookedAt: number) {
-    const { state } = acceptPeerInspection(
-      member(),
-      { inspection: inspection(findings) },
-      lookedAt,
-    );
+    const { state } = inspectedThere(member(), inspection(findings), lookedAt);
     const record = {
       operation: "start",
       intervalMs: 0,
@@ -306,7 +300,7 @@ suite("readiness in the status", () => {
 suite("drift in the status", () => {
   const differing = (): AgentStep => {
     const { state } = inspected(member(), inspection([], "1"));
-    return acceptPeerInspection(state, { inspection: inspection([], "2") }, NOW + 5000);
+    return inspectedThere(state, inspection([], "2"), NOW + 5000);
   };
 
   test("not compared before both nodes were looked at", () => {
@@ -332,14 +326,14 @@ suite("drift in the status", () => {
     assert.deepEqual(logged(step.effects), [
       'driftChanged {"count":1,"names":"file /etc/web.conf"}',
     ]);
-    const again = acceptPeerInspection(step.state, { inspection: null }, NOW + 35_000);
+    const again = inspectedThere(step.state, null, NOW + 35_000);
     assert.deepEqual(logged(again.effects), []);
     const [kept] = describeStatus(again.state, NOW).drift.differences;
     assert.equal(kept?.sinceWallMs, WALL_MS + 5000);
   });
 
   test("it is logged as well when it is gone", () => {
-    const step = acceptPeerInspection(differing().state, { inspection: inspection([], "1") }, NOW);
+    const step = inspectedThere(differing().state, inspection([], "1"), NOW);
     assert.deepEqual(logged(step.effects), ['driftChanged {"count":0,"names":""}']);
   });
 

@@ -65,7 +65,7 @@ export function acceptPeerInspection(
   if (found === undefined) return withoutEffects(state);
   const atWallMs = now + state.wallAheadMs;
   const peerMacs = found.macs ?? state.inspections.peerMacs;
-  const clock = judgeClock(state.inspections, wallMs === undefined ? null : wallMs - atWallMs);
+  const clock = judgeClock(state.inspections, wallMs - atWallMs);
   const there = { inspection: found, atWallMs };
   const noted = withInspections(state, { there, hostThere, peerMacs, ...clock });
   return runOptional(noted, "drift", now, () => noteDifferences(noted, atWallMs));
@@ -87,13 +87,10 @@ export function acceptSiteReports(
  */
 function judgeClock(
   { peerAheadMs, toldAheadMs: before }: Inspections,
-  toldAheadMs: number | null,
+  toldAheadMs: number,
 ): Pick<Inspections, "peerAheadMs" | "toldAheadMs"> {
   const isSure =
-    toldAheadMs === null ||
-    before === null ||
-    toldAheadMs > -WAY_MAX_MS ||
-    Math.abs(toldAheadMs - before) <= WAY_MAX_MS;
+    before === null || toldAheadMs > -WAY_MAX_MS || Math.abs(toldAheadMs - before) <= WAY_MAX_MS;
   return { peerAheadMs: isSure ? toldAheadMs : peerAheadMs, toldAheadMs };
 }
 

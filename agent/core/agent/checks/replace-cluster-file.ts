@@ -9,7 +9,7 @@ import {
   type Command,
 } from "../../model/index.ts";
 import { isInForce } from "../queries/asides.ts";
-import { hasPeer } from "../queries/ring-members.ts";
+import { hasMetPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
 import { perform } from "../updates/effects.ts";
@@ -23,11 +23,8 @@ export function refuseClusterFile(state: AgentState, request: ApiRequest): ApiRe
   const refusal = (text: string): ApiReply => ({ kind: "failed", text });
   if (node !== local.name && node !== peer.name)
     return refusal(`node "${node}": is not in this cluster`);
-  if (!hasPeer(state))
+  if (!hasMetPeer(state))
     return refusal(`${peer.name} is away; both hosts need the same cluster.yaml`);
-  // The same release brought this command.
-  if (state.meeting.peerHello?.stepsAside !== true)
-    return refusal(`${peer.name} runs an older release; update it first`);
   const isBusy = isTrial && state.asides.some(isInForce);
   return isBusy ? refusal("a restart or a deployment is under way; try again after it") : null;
 }

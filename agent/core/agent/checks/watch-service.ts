@@ -34,13 +34,12 @@ import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
 import { nodeAttributes } from "../queries/effective-values.ts";
 import { findStartProblem } from "../queries/judge-clients.ts";
-import { hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
+import { hasMetPeer, hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
 import { judgeStandby } from "../queries/standby-verdict.ts";
 import {
   holdsAddress,
   isOfDeleted,
   isOutdated,
-  isPeerWatching,
   listWatchedIds,
   watchMode,
 } from "../queries/watched-service.ts";
@@ -66,9 +65,9 @@ export function acceptAnswers(
   return withoutEffects(withWatch(state, noteAnswers(state.serviceWatch, news, now)));
 }
 
-/** Takes in the changes of the peer's view. That of an earlier release means something else. */
+/** Takes in the changes of the peer's view. */
 export function acceptServiceNews(state: AgentState, news: ServiceNews, now: Instant): AgentStep {
-  if (!isPeerWatching(state)) return withoutEffects(state);
+  if (!hasMetPeer(state)) return withoutEffects(state);
   return withoutEffects(withWatch(state, noteNews(state.serviceWatch, news, now)));
 }
 
@@ -121,7 +120,7 @@ export function noteOperation(
 export function settleServiceWatch(state: AgentState, now: Instant): AgentStep {
   const { dueAt, focus, departure } = state.serviceWatch;
   const isDue = dueAt !== null && dueAt <= now;
-  const isUntold = !state.isWatchShared && isPeerWatching(state) && isMeetingOver(state);
+  const isUntold = !state.isWatchShared && hasPeer(state) && isMeetingOver(state);
   const isOpen = focus.length > 0 || Boolean(departure?.hold) || state.unserved !== null;
   const isVoid = departure !== null && isOfDeleted(state, departure.cause.subject);
   if (!isDue && !isUntold && !isOpen && !isVoid) return withoutEffects(state);

@@ -11,9 +11,8 @@ import {
   renderRing,
   wasEvicted,
 } from "../../model/index.ts";
-import { type PeerMessage, unpackBatch } from "../../replication/index.ts";
+import type { PeerMessage } from "../../replication/index.ts";
 import { isAnswering } from "../../service-watch/index.ts";
-import { noteConnections } from "../aside/older-peer-drain.ts";
 import { acceptAsides } from "../aside/settle-asides.ts";
 import {
   acceptCib,
@@ -133,7 +132,7 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
     case "heartbeat":
       return acceptHeartbeat(state, event.report, now);
     case "packetReceived":
-      return acceptPacket(state, event.packet, now, acceptText);
+      return acceptPacket(state, event.packet, now, acceptMessage);
     case "operationReported":
       return acceptReport(state, event, now);
     case "operationsReported":
@@ -173,8 +172,6 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
       return acceptDrainFacts(state, event.facts, now);
     case "drainPacketsCounted":
       return withoutEffects(acceptDrainPackets(state, event.packets, now));
-    case "connectionsCounted":
-      return noteConnections(state, event.count, now);
     case "clusterFileUsed":
       return endFileChange(state, event, now);
     case "deepLooked":
@@ -397,8 +394,6 @@ function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): A
       return acceptAsides(state, message.asides, now);
     case "drains":
       return withoutEffects(acceptDrainReport(state, message.report, now));
-    case "connectionsLeft":
-      return noteConnections(state, message.count, now);
     case "dropped":
       return notePeerDropped(state);
     case "forward":
@@ -438,7 +433,7 @@ function acceptWitnessMessage(state: AgentState, message: PeerMessage, now: Inst
       return withoutEffects(acceptPeerTerms(state, message.terms, now));
     case "witnessPromise":
       return acceptPromiseReport(state, message.report);
-    default: // A newer release may say what this one does not understand.
+    default: // A batch arrives here unpacked.
       return dropEvent(state);
   }
 }
@@ -452,15 +447,6 @@ function acceptPeerResult(
     (next) => acceptHistory(next, message, now),
     (next) => announceRemaining(next, state, message.resource),
   ]);
-}
-
-/** One text of the peer: a message, or a batch of them. */
-function acceptText(state: AgentState, text: PeerMessage, now: Instant): AgentStep {
-  const messages = text.kind === "batch" ? unpackBatch<PeerMessage>(text.rows) : [text];
-  return inTurn(
-    state,
-    messages.map((message) => (next) => acceptMessage(next, message, now)),
-  );
 }
 
 /** All begin in one step, so that each start finds its predecessors still under way. */

@@ -73,11 +73,8 @@ export function acceptRequest(
   if (request.kind === "getStatus") return answerStatus(state, asker, now);
   if (request.kind === "getCib") return answer(state, asker, { kind: "cib", cib: state.cib }, now);
   if (request.kind === "stepAside") return acceptAsideOrder(state, { requestId, ...request }, now);
-  const unknown = request.kind === "apply" ? null : refuseClusterFile(state, request);
-  if (unknown !== null) return answer(state, asker, unknown, now);
-  if (request.kind === "apply" && request.isDryRun) {
-    return answer(state, asker, planChanges(state, request, now), now);
-  }
+  const refusal = refuseClusterFile(state, request);
+  if (refusal !== null) return answer(state, asker, refusal, now);
   if (isForPeer(state, request)) return forward(state, asked, now);
   if (isForThisNode(state, request)) return serve(state, { asker, request }, now);
   return isDcHere(state) ? serve(state, { asker, request }, now) : forward(state, asked, now);
@@ -91,7 +88,6 @@ export function serve(
 ): AgentStep {
   const { asker, request } = asked;
   if (request.kind === "apply") {
-    // A peer of an older release passes these on too.
     if (request.isDryRun) return answer(state, asker, planChanges(state, request, now), now);
     const { changes, by, atWallMs, asked: how } = request;
     const given = how === undefined ? {} : { asked: how };
@@ -126,6 +122,7 @@ export function serve(
 }
 
 function isForThisNode(state: AgentState, request: ApiRequest): boolean {
+  if (request.kind === "apply") return request.isDryRun;
   if (isOfNode(request)) return request.node === state.identity.local.name;
   if (request.kind === "fencing") return !isForPeer(state, request);
   return request.kind === "command" && LOCAL_COMMANDS.includes(request.command.kind);
@@ -142,7 +139,7 @@ function isForPeer(state: AgentState, request: ApiRequest): boolean {
   }
   if (request.kind !== "command" || !hasPeer(state)) return false;
   const { command } = request;
-  // A peer that does not drain may be of a release without this command.
+  // With no drain on the peer, this node can give the answer.
   if (command.kind === "endDrain" && !isDraining(state, command.node)) return false;
   const isOwn =
     command.kind === "endDrain" ||

@@ -12,23 +12,12 @@ import {
   type ResourceId,
   readProperty,
 } from "../../model/index.ts";
-import {
-  drainEndsAt,
-  drainReportOf,
-  drainsInBackground,
-  listHeldIds,
-  packDrainReport,
-} from "../queries/drains.ts";
+import { drainEndsAt, drainReportOf, listHeldIds, packDrainReport } from "../queries/drains.ts";
 import { propertiesOf } from "../queries/effective-values.ts";
 import { listUnreleased } from "../queries/ownership.ts";
-import { hasPeer } from "../queries/ring-members.ts";
+import { hasMetPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
-import {
-  type DrainsPart,
-  NO_DELIVERY,
-  NO_DRAIN_REPORT,
-  type OwnDrain,
-} from "../state/drains-part.ts";
+import { type DrainsPart, NO_DELIVERY, type OwnDrain } from "../state/drains-part.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
@@ -94,12 +83,8 @@ export function acceptDrainPackets(
 }
 
 /** Takes in the peer's report, from its hello or a later message. */
-export function acceptDrainReport(
-  state: AgentState,
-  told: DrainReport | undefined,
-  now: Instant,
-): AgentState {
-  const there = told === undefined ? NO_DRAIN_REPORT : { ...told, endsAt: told.endsAt + now };
+export function acceptDrainReport(state: AgentState, told: DrainReport, now: Instant): AgentState {
+  const there = { ...told, endsAt: told.endsAt + now };
   const hasEnded = there.draining.length === 0 && state.drains.there.draining.length > 0;
   return change(hasEnded ? releaseServers(state) : state, { there });
 }
@@ -146,10 +131,6 @@ function change(state: AgentState, more: Partial<DrainsPart["drains"]>): AgentSt
 
 function order(given: DrainOrder): AgentEffect {
   return { kind: "drain", order: given };
-}
-
-function hasMetPeer(state: AgentState): boolean {
-  return hasPeer(state) && state.meeting.peerHello !== null;
 }
 
 function findCount(counts: readonly PacketCount[], { resource }: OwnDrain): number | null {
@@ -281,7 +262,6 @@ function share(state: AgentState, now: Instant): AgentStep {
   const told = drainReportOf(state, state.identity.local.name);
   if (isSameContent(told, state.drains.told)) return withoutEffects(state);
   const noted = change(state, { told });
-  const isOlder = hasMetPeer(state) && !drainsInBackground(state);
-  if (state.meeting.sentHello === null || isOlder) return withoutEffects(noted);
+  if (state.meeting.sentHello === null) return withoutEffects(noted);
   return send(noted, { kind: "drains", report: packDrainReport(state, now) }, now);
 }

@@ -79,7 +79,7 @@ export function acceptAttributes(state: AgentState, attributes: NameValues): Age
 /** Takes in the history of a hello. A returning node does not know its locks, so they are added. */
 export function greetHistory(state: AgentState, hello: Hello, now: Instant): AgentState {
   const told = unpackHistory(hello.history, now);
-  const record = greetOwnership(state, told, hello.holdings ?? []);
+  const record = greetOwnership(state, told, hello.holdings);
   return replacePeer(state, addLocks(told, state.peerHistory, isActive), record);
 }
 

@@ -38,11 +38,10 @@ export function settleKept(state: AgentState, now: Instant): AgentStep {
   return perform(settled, { kind: "keepAddresses", ips });
 }
 
-/** Lists those that the peer's disk keeps it from starting. Up to 0.5.0 it does not say which. */
+/** Lists those that the peer's disk keeps it from starting. */
 function listOnBoth(state: AgentState, unmanaged: readonly ResourceId[]): readonly ResourceId[] {
-  const { cib, meeting, terms } = state;
+  const { cib, terms } = state;
   if (hasPeer(state) && isMeetingOver(state)) {
-    if (meeting.peerHello?.reportsTerms !== true) return unmanaged;
     const marked = terms.received?.stored.ids;
     const runsOnBoth = (id: ResourceId) =>
       isForEveryNode(cib, id) && !cloneOf(cib, id)?.isPromotable;

@@ -17,7 +17,7 @@ import { findLeftRing, isStartDoubtful } from "../queries/acting-alone.ts";
 import { listActiveIds, sortLeft } from "../queries/active.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
 import { listNotYetExempt } from "../queries/left-at-loss.ts";
-import { hasPeer } from "../queries/ring-members.ts";
+import { explainPeerTooOld, hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
 import { answerEach } from "../updates/answer.ts";
@@ -151,8 +151,9 @@ function isBusy(state: AgentState): boolean {
 }
 
 /** A firewall may let tokens through and no messages: then the peer plans nothing for this node. */
-function isPeerDeaf({ channel }: AgentState): boolean {
-  return channel !== null && isUnheard(channel);
+function isPeerDeaf(state: AgentState): boolean {
+  if (state.channel !== null) return isUnheard(state.channel);
+  return hasPeer(state) && explainPeerTooOld(state) !== null;
 }
 
 /** With etcd, a goodbye frees the peer from its lease. So it has to be on the disk first. */

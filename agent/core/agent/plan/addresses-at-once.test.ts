@@ -21,7 +21,7 @@ function address(id: string, meta: NameValues = {}): Primitive {
 }
 
 /** The walk by which a group leaves alpha, which is in standby. */
-function leaving(members: readonly Primitive[], takesBursts = false): Walk {
+function leaving(members: readonly Primitive[]): Walk {
   const each = (lines: readonly string[]) =>
     Object.fromEntries(members.map(({ id }) => [id, lines]));
   const plan = scheduleTransition(
@@ -31,7 +31,7 @@ function leaving(members: readonly Primitive[], takesBursts = false): Walk {
       history: { alpha: each(["start 0"]), beta: each(["probe 7"]) },
     }),
   );
-  return beginWalk(1, { ...plan, actions: addressesAtOnce(plan.actions, takesBursts) });
+  return beginWalk(1, { ...plan, actions: addressesAtOnce(plan.actions) });
 }
 
 function wordsOf({ task }: Action): readonly string[] {
@@ -85,19 +85,12 @@ suite("addresses that leave a node", () => {
   });
 
   const many = Array.from({ length: 30 }, (_, index) => address(`ip${index}`, MIGRATES));
+  const more = Array.from({ length: 257 }, (_, index) => address(`ip${index}`, MIGRATES));
 
   test("up to 256 are handed over together", () => {
-    const more = Array.from({ length: 257 }, (_, index) => address(`ip${index}`, MIGRATES));
     assert.deepEqual(
-      roundsOf(leaving(more, true)).map((round) => round.length),
+      roundsOf(leaving(more)).map((round) => round.length),
       [256, 256, 256, 1, 1, 1],
-    );
-  });
-
-  test("a peer of an older release gets fewer", () => {
-    assert.deepEqual(
-      roundsOf(leaving(many)).map((round) => round.length),
-      [12, 12, 12, 12, 12, 12, 6, 6, 6],
     );
   });
 
@@ -108,8 +101,8 @@ suite("addresses that leave a node", () => {
 
   test("a plan that is called off ends the handovers that have begun, and begins none", () => {
     assert.deepEqual(
-      roundsOf(leaving(many), abortWalk).map((round) => `${round[0]} ${round.length}`),
-      ["migrate_to ip0 12", "migrate_from ip0 12", "stop ip0 12"],
+      roundsOf(leaving(more), abortWalk).map((round) => `${round[0]} ${round.length}`),
+      ["migrate_to ip0 256", "migrate_from ip0 256", "stop ip0 256"],
     );
   });
 

@@ -18,12 +18,13 @@ import {
   actionsUnderWay,
   type Walk,
 } from "../../transition/index.ts";
-import { hasPeer } from "../queries/ring-members.ts";
+import { hasMetPeer } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
-/** Handovers under way at once: as many as starts. An older peer cannot keep up with them. */
+/** Handovers under way at once: as many as starts. */
 const HANDOVERS_AT_ONCE_MAX = 256;
-const HANDOVERS_WITH_OLDER_MAX = 12;
+/** With more addresses than this at one step of their handover, the others wait for them. */
+const UNCROWDED_MAX = 12;
 /** Fewer operations go to the peer one by one: the loss of a packet then delays only some. */
 const TOGETHER_LEAST = 4;
 const STEPS = ["migrate_to", "migrate_from", "stop", "monitor"];
@@ -39,15 +40,11 @@ const STARTS_CHARACTERS_MAX = TEXT_BYTES_MAX / 4;
  * The same actions, without the orders between stops and handovers of different addresses. Every
  * other direct or indirect order is kept.
  */
-export function addressesAtOnce(
-  actions: readonly Action[],
-  takesBursts = false,
-): readonly Action[] {
+export function addressesAtOnce(actions: readonly Action[]): readonly Action[] {
   const leaving = listLeaving(actions);
   const addressOf = new Map(leaving.map(({ id, resource }) => [id, resource]));
   if (new Set(addressOf.values()).size < 2) return actions;
-  const limit = takesBursts ? HANDOVERS_AT_ONCE_MAX : HANDOVERS_WITH_OLDER_MAX;
-  return limitHandovers(withoutOrders(actions, addressOf), leaving, limit);
+  return limitHandovers(withoutOrders(actions, addressOf), leaving);
 }
 
 /** The stops of addresses, and all operations of those that are handed over. */
@@ -109,14 +106,13 @@ function listIds(set: IdSet): readonly number[] {
 function limitHandovers(
   actions: readonly Action[],
   leaving: readonly OfAddress[],
-  limit: number,
 ): readonly Action[] {
   const begins = leaving.filter(beginsHandover);
   const ends = leaving.filter(({ operation }) => operation === "stop");
   const endOf = new Map(ends.map(({ id, resource }) => [resource, id]));
   const last = findLastHandovers(actions, begins);
   const waits = new Map(
-    begins.slice(limit).flatMap(({ id }, index) => {
+    begins.slice(HANDOVERS_AT_ONCE_MAX).flatMap(({ id }, index) => {
       const end = endOf.get(begins[index]?.resource ?? "");
       // An end that waits for a later handover, by way of another resource, would make a circle.
       return end !== undefined && last.get(end) === index ? [[id, end] as const] : [];
@@ -149,7 +145,7 @@ export function listAhead(walk: Walk, ready: readonly Action[]): readonly Action
   const stepOf = (action: Action) => STEPS.indexOf(addressOperation(action, action.node) ?? "");
   const steps = [...actionsUnderWay(walk), ...ready].map(stepOf);
   const crowded = STEPS.findIndex(
-    (_, step) => steps.filter((one) => one === step).length > HANDOVERS_WITH_OLDER_MAX,
+    (_, step) => steps.filter((one) => one === step).length > UNCROWDED_MAX,
   );
   return crowded < 0 ? [] : ready.filter((action) => stepOf(action) > crowded);
 }
@@ -162,10 +158,10 @@ export function startsBehind(walk: Walk, ready: readonly Action[], node: NodeNam
 
 /**
  * The actions that go to the peer in one message: starts that are ready with those behind them, or
- * else many operations of addresses. None if the peer could not keep their order.
+ * else many operations of addresses.
  */
 export function togetherForPeer(state: AgentState, walk: Walk, ready: readonly Action[]): Action[] {
-  if (!hasPeer(state) || state.meeting.peerHello?.startsTogether !== true) return [];
+  if (!hasMetPeer(state)) return [];
   const { name } = state.identity.peer;
   const behind = startsBehind(walk, ready, name);
   const own = ready.filter((action) => addressOperation(action, name) !== null);

@@ -20,7 +20,6 @@ import { historyOf, listActiveIds } from "../queries/active.ts";
 import { asideOf } from "../queries/asides.ts";
 import { listAvoided } from "../queries/avoided-hosts.ts";
 import {
-  drainsInBackground,
   findTransparentServer,
   isDraining,
   MIGRATIONS,
@@ -29,8 +28,8 @@ import {
 } from "../queries/drains.ts";
 import { isForEveryNode, nodeAttributes, propertiesOf } from "../queries/effective-values.ts";
 import { isWell } from "../queries/hanging-copies.ts";
-import { withHeldStops } from "../queries/held-stops.ts";
 import { PATH_ATTRIBUTES } from "../queries/network-paths.ts";
+import { hasMetPeer } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 const SHORT_MS = 1000 * HANDOVER_DEFAULT_S;
@@ -41,7 +40,7 @@ export function withDrainLimits(
   actions: readonly Action[],
   now: Instant,
 ): readonly Action[] {
-  if (!drainsInBackground(state)) return withHeldStops(state, actions);
+  if (!hasMetPeer(state)) return actions;
   const metas = new Map(
     state.identity.config.nodes.flatMap(({ name }) => listMetas(state, actions, name, now)),
   );
@@ -147,7 +146,7 @@ function mayWait(state: AgentState, actions: readonly Action[], { node, task }: 
   // Otherwise it is being restarted, or disabled.
   const staysThere =
     startsOn.length > 0 || listActiveIds(historyOf(state, !isHere)).includes(resource);
-  const isWanted = staysThere || !drainsInBackground(state);
+  const isWanted = staysThere || !hasMetPeer(state);
   return isWanted && !startsOn.includes(node) && isWell(historyOf(state, isHere), resource);
 }
 

@@ -42,7 +42,6 @@ import {
 } from "../queries/effective-values.ts";
 import { mustFencePeer } from "../queries/fencing-due.ts";
 import { hasJustFailed, isWell } from "../queries/hanging-copies.ts";
-import { listHeldBack } from "../queries/held-stops.ts";
 import { isIsolated } from "../queries/isolation.ts";
 import { isServing } from "../queries/ownership.ts";
 import { findPlanCause } from "../queries/plan-causes.ts";
@@ -141,7 +140,7 @@ function beginTransition(state: AgentState, now: Instant, begin: BeginAction): A
   }
   const scheduled = isAutoRecovering(state, now) ? addressesStay(state, whole) : whole;
   const ordered = promoteAfterProbes(scheduled.actions);
-  const together = addressesAtOnce(ordered, state.meeting.peerHello?.takesBursts);
+  const together = addressesAtOnce(ordered);
   const actions = withDrainLimits(state, stopAfterNetwork(state, together), now);
   const rollbacks = planRollbacks(state, now);
   const isRollback = rollbacks.length > 0;
@@ -194,10 +193,8 @@ function advanceWalk(state: AgentState, now: Instant, begin: BeginAction): Agent
   const walk = state.isPlanDue ? abortWalk(current) : current;
   if (isWalkOver(walk)) return finishWalk({ ...state, walk }, now, begin);
   const due = readyActions(walk);
-  const held = listHeldBack(state, walk, due);
-  const free = due.filter((action) => !held.includes(action));
-  const ahead = new Set(listAhead(walk, free));
-  const ready = free.filter((action) => !ahead.has(action));
+  const ahead = new Set(listAhead(walk, due));
+  const ready = due.filter((action) => !ahead.has(action));
   if (ready.length === 0) return withoutEffects({ ...state, walk });
   const there = togetherForPeer(state, walk, ready);
   const postponed = listPostponed(state, walk.actions);
@@ -233,7 +230,7 @@ export function planAfterRing(
   now: Instant,
 ): Partial<PlanPart> {
   // A guard that has outlived its agent reports the same end again when it releases.
-  const isKnown = isPeerAgentDown(state.ring) && state.peerFacts?.stance !== undefined;
+  const isKnown = isPeerAgentDown(state.ring) && state.peerFacts !== null;
   const hasAgentEnded = !isRingOfTwo(change) && !isKnown && isPeerAgentDown(change);
   const peerEnds = hasAgentEnded ? [...state.peerEnds, now].slice(-ENDS) : state.peerEnds;
   // The peer keeps its own list.

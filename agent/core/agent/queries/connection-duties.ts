@@ -5,7 +5,7 @@ import { listPrimitivesFor } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { hasSucceeded, isActive, listActiveIds, newestRecord } from "./active.ts";
 import { propertiesOf, viewAt } from "./effective-values.ts";
-import { hasPeer } from "./ring-members.ts";
+import { hasMetPeer, hasPeer } from "./ring-members.ts";
 import { listWatchedIds } from "./watched-service.ts";
 
 /** The addresses and servers whose connections are looked after. */
@@ -28,7 +28,7 @@ export interface ConnectionDuties {
 
 /** The duties of this node now. */
 export function describeConnectionDuties(state: AgentState, wallMs: number): ConnectionDuties {
-  const { localHistory, meeting } = state;
+  const { localHistory } = state;
   const properties = propertiesOf(state, wallMs - state.wallAheadMs);
   const ids = listWatchedIds(state);
   const addresses = listPrimitivesFor(viewAt(state, wallMs)).flatMap(({ id, parameters }) =>
@@ -52,7 +52,7 @@ export function describeConnectionDuties(state: AgentState, wallMs: number): Con
     holdsFor: holds ? listActiveIds(localHistory).filter((id) => !ids.has(id)) : null,
     peerAddresses: listPeerAddresses(state),
     resets,
-    tellsPeer: resets && hasPeer(state) && meeting.peerHello !== null,
+    tellsPeer: resets && hasMetPeer(state),
   };
 }
 

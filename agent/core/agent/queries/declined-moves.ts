@@ -64,7 +64,7 @@ export function withNetworkWait(state: AgentState, order: OperationRequest): Ope
 export function awaitsNetwork(state: AgentState, order: OperationRequest): boolean {
   if (order.operation !== "migrate_from" || !isBuiltInAddressAgent(order.agent)) return false;
   const { followMaxMs } = PATHS[findNamedPath(order.parameters) ?? "segment"];
-  return followMaxMs > 0 && state.meeting.peerHello?.rollsBackMoves === true;
+  return followMaxMs > 0 && state.meeting.peerHello !== null;
 }
 
 /** The last `migrate_from` of an address, if it was declined. */

@@ -2,7 +2,6 @@
 import { DRAIN_LIMIT_META, type Instant } from "../../../../base/index.ts";
 import {
   type Action,
-  DRAIN_META,
   type DrainReport,
   isBuiltInAddressAgent,
   type NodeName,
@@ -14,23 +13,17 @@ import { NO_DRAIN_REPORT, type OwnDrain } from "../state/drains-part.ts";
 import { newestRecordOf } from "./active.ts";
 import { isInForce } from "./asides.ts";
 import { listUnreleased } from "./ownership.ts";
-import { hasPeer } from "./ring-members.ts";
+import { hasMetPeer } from "./ring-members.ts";
 
 /** Longest wait of a restart or a shutdown for connections, unless it was given a time. */
 const STOP_WAIT_MS = 30_000;
 
 export const MIGRATIONS: readonly string[] = ["migrate_to", "migrate_from"];
 
-/** False without a peer, and with one of an older release. */
-export function drainsInBackground(state: AgentState): boolean {
-  return hasPeer(state) && state.meeting.peerHello?.drainReport !== undefined;
-}
-
 /** What a node does for old connections, as far as this one knows. */
 export function drainReportOf(state: AgentState, node: NodeName): DrainReport {
   const { draining, forwarding, counts, pools, ports, cut, problem, there } = state.drains;
-  if (node !== state.identity.local.name)
-    return drainsInBackground(state) ? there : NO_DRAIN_REPORT;
+  if (node !== state.identity.local.name) return hasMetPeer(state) ? there : NO_DRAIN_REPORT;
   const poolsReason = pools.find(({ reason }) => reason !== "")?.reason;
   return {
     draining: draining.map(({ resource }) => resource),
@@ -75,9 +68,7 @@ export function drainEndsAt({ asides, stopping, identity }: AgentState, drain: O
 
 /** Why a step of the drain under way could not load its rules; null: each one could. */
 export function findDrainProblem({ walk, localHistory, peerHistory }: AgentState): string | null {
-  const prepared = ordersOf(walk?.actions ?? []).filter(
-    ({ meta }) => meta?.[DRAIN_META] ?? meta?.[DRAIN_LIMIT_META],
-  );
+  const prepared = ordersOf(walk?.actions ?? []).filter(({ meta }) => meta?.[DRAIN_LIMIT_META]);
   const problems = prepared.flatMap(({ resource }) => {
     const records = [localHistory, peerHistory].flatMap(
       (one) => newestRecordOf(one, resource) ?? [],

@@ -23,7 +23,6 @@ import { planOperationOn, type Viewpoint } from "../../scheduler/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { isActive } from "./active.ts";
-import { drainsInBackground } from "./drains.ts";
 import { viewAt } from "./effective-values.ts";
 import { isPartOff } from "./failed-parts.ts";
 import { hasManyResources, hasPeer } from "./ring-members.ts";
@@ -36,9 +35,7 @@ const FILES_WATCHED = 16;
 export function isWorkUnderWay(state: AgentState): boolean {
   const isRunning = [...state.orders.values()].some(({ order }) => order.intervalMs === 0);
   const isWalking = state.walk !== null && isWalkBusy(state.walk);
-  const isHeldBack =
-    !drainsInBackground(state) && state.asides.some(({ phase }) => phase === "draining");
-  return isRunning || isWalking || isHeldBack || state.survey !== "done";
+  return isRunning || isWalking || state.survey !== "done";
 }
 
 /** The same, and also between this node's steps of a large move, while the peer takes its own. */

@@ -21,12 +21,12 @@ export function isIsolated(state: AgentState, now: Instant): boolean {
 }
 
 /**
- * True if a takeover may get a low rank in the tie-break between two owners. That needs a peer
- * whose release knows such ranks, and no earlier takeover of ordinary rank by this host.
+ * True if a takeover may get a low rank in the tie-break between two owners. That needs no
+ * earlier takeover of ordinary rank by this host.
  */
-export function mayRankLowest({ peerKnowsUnheard, ownersView }: AgentState): boolean {
+export function mayRankLowest({ ownersView }: AgentState): boolean {
   // A rank must never fall, because the peer may be releasing its addresses because of it.
-  return peerKnowsUnheard && ownersView.tookOver !== true;
+  return ownersView.tookOver !== true;
 }
 
 /** The tie-break rank of an address that this host starts now. `true` is the ordinary rank. */

@@ -18,7 +18,7 @@ export interface PortDuties {
   readonly addresses: readonly string[];
   readonly held: readonly string[];
   readonly peerAddresses: readonly string[];
-  /** Null: the peer is away, or its release does not report them. */
+  /** Null: the peer is away, or has not reported them. */
   readonly peer: HostPorts | null;
   /** See `HostPorts`. */
   readonly stopped: readonly ResourceId[];

@@ -1,6 +1,6 @@
-/** Who is in the ring, and what the peer is able to do. */
+/** Who is in the ring, and whether the peer can be worked with. */
 import type { Instant } from "../../../../base/index.ts";
-import { type Finding, findingOf } from "../../model/index.ts";
+import { type Finding, findingOf, isReleaseTooOld, OLDEST_PEER } from "../../model/index.ts";
 import { decideQuorum, type Quorum } from "../../quorum/index.ts";
 import { areStrangers } from "../../replication/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -11,6 +11,24 @@ import type { RingChange, RingPart } from "../state/ring-part.ts";
 
 export function hasPeer({ ring }: Pick<RingPart, "ring">): boolean {
   return ring?.hasPeer ?? false;
+}
+
+/** True when the peer is a member, and its hello has arrived. */
+export function hasMetPeer(part: Pick<RingPart, "ring" | "meeting">): boolean {
+  return hasPeer(part) && part.meeting.peerHello !== null;
+}
+
+/**
+ * Why the peer's release is refused; null: it is not. Its tokens still count, so that neither node
+ * takes the other for lost. But no message passes, so there is no DC, and nothing starts or moves.
+ */
+export function explainPeerTooOld({ peerFacts, identity }: AgentState): string | null {
+  if (peerFacts === null || !isReleaseTooOld(peerFacts.release)) return null;
+  const { name } = identity.peer;
+  return (
+    `${name} runs release ${peerFacts.release}, but the oldest supported peer is ${OLDEST_PEER}. ` +
+    `Stop lb-agent on ${name}, and upgrade it`
+  );
 }
 
 export function isRingOfTwo({ members }: RingChange): boolean {

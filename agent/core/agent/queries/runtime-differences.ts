@@ -26,7 +26,7 @@ export interface ServerDifference extends RuntimeDifference {
   readonly ignoredBy: string | undefined;
 }
 
-/** All differences. A node of an older release reports no runtime state, and has none of them. */
+/** All differences of the servers for which both nodes report a runtime state. */
 export function listRuntimeDifferences(state: AgentState): readonly ServerDifference[] {
   const { here, there, peerAheadMs } = state.inspections;
   if (here === null || there === null || isPartOff(state, "drift")) return [];

@@ -30,7 +30,7 @@ import {
   viewAt,
 } from "./effective-values.ts";
 import { isWorkUnderWay } from "./inspected.ts";
-import { hasPeer, isMeetingOver } from "./ring-members.ts";
+import { hasMetPeer, hasPeer, isMeetingOver } from "./ring-members.ts";
 import { hasData } from "./stateful-units.ts";
 import { listWatchedIds } from "./watched-service.ts";
 
@@ -54,10 +54,9 @@ export function describeDeployed(
   const ids = listWatchedIds(state);
   const addresses = listPrimitivesFor(view).filter((one) => ids.has(one.id));
   const properties = propertiesOf(state, wallMs - state.wallAheadMs);
-  const hello = hasPeer(state) ? state.meeting.peerHello : null;
   return {
     order: { ...order, resource: id },
-    peerIs: hello === null ? "away" : hello.deploys === true ? "member" : "older",
+    peerIs: hasMetPeer(state) ? "member" : "away",
     isSettled: state.survey === "done" && state.dc !== null && isMeetingOver(state),
     isBusy: isWorkUnderWay(state),
     isCloned: cloneOf(cib, id) !== null,

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_ADDRESS } from "../../../../test/support/agent/example-address.ts";
+import { EXAMPLE_HELLO } from "../../../../test/support/agent/example-hello.ts";
 import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import {
@@ -81,7 +82,7 @@ suite("the verdict of the service watch", () => {
       cib: { ...state.cib, resources: [...state.cib.resources, web] },
       localHistory: { ...state.localHistory, resources },
       peerHistory: { ...state.peerHistory, resources },
-      meeting: { ...state.meeting, peerHello: Object({ watchesClients: true }) },
+      meeting: { ...state.meeting, peerHello: EXAMPLE_HELLO },
     };
     const runs = (node: string, cause: AsideOrder["cause"], phase: Aside["phase"]) => {
       const order = { id: "1", node, cause, by: "", forMs: 1, waitMs: 0, drainMs: 0 };

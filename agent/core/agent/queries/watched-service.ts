@@ -7,6 +7,7 @@ import {
   type NodeHistory,
   type ResourceId,
   readProperty,
+  troubledPagesOf,
   type WatchedService,
   type WatchTarget,
 } from "../../model/index.ts";
@@ -27,7 +28,7 @@ import { findPrimitive, propertiesOf, viewAt } from "./effective-values.ts";
 import { isWell } from "./hanging-copies.ts";
 import { isWorkUnderWay } from "./inspected.ts";
 import { traitsIn } from "./network-paths.ts";
-import { hasPeer } from "./ring-members.ts";
+import { hasMetPeer, hasPeer } from "./ring-members.ts";
 import { isRestartingInPlace } from "./stateful-units.ts";
 
 const NOTHING: WatchedService = {
@@ -43,11 +44,6 @@ const NEED_NO_SERVER: readonly WatchTarget["kind"][] = ["members", "largePackets
 /** The value of the property `service-watch`. */
 export function watchMode(state: AgentState, now: Instant): "move" | "warn" | "off" {
   return readProperty(propertiesOf(state, now), "service-watch");
-}
-
-/** True when the peer is a member, and takes part in the watch. */
-export function isPeerWatching(state: AgentState): boolean {
-  return hasPeer(state) && state.meeting.peerHello?.watchesClients === true;
 }
 
 /** True while the peer is a member, is not suspected, and nothing is being moved. */
@@ -67,7 +63,7 @@ export function describeWatched(state: AgentState, wallMs: number): WatchedServi
   const primitives = listPrimitivesFor(viewAt(state, wallMs));
   const ids = listWatchedIds(state);
   const holderOf = findHolders(state);
-  const isPeerAsked = isPeerWatching(state);
+  const isPeerAsked = hasMetPeer(state);
   const traitsOf = traitsIn(state, now);
   const addresses = primitives.flatMap((one) => {
     const { ip = "", nic = "" } = one.parameters;
@@ -105,8 +101,7 @@ export function describeWatched(state: AgentState, wallMs: number): WatchedServi
 
 function describePeerPages(view: View) {
   const { prompt, passing, bodies, reached, hasLoss } = view.clients ?? {};
-  // Release 0.9.0 asks for bodies where its clients have trouble.
-  const troubled = view.clients?.troubledPages ?? bodies;
+  const troubled = troubledPagesOf(view.clients);
   return {
     peerPages: pagesOf(view),
     ...(prompt && { peerPrompt: prompt }),

@@ -1,13 +1,14 @@
 /**
  * A ring of two: its channel, the meeting of its nodes, and the reports of the heartbeat process.
  */
-import { assert, type Instant, isSameContent } from "../../../../base/index.ts";
+import { type Instant, isSameContent } from "../../../../base/index.ts";
 import { describeUnstamped, listAncestors, stampOf } from "../../configuration/index.ts";
 import { openChannel, receivePacket, stepTime } from "../../messaging/index.ts";
 import {
   type AgentEffect,
   type ChangeApart,
   compareCibVersion,
+  HELLO_FLAGS,
   type HeartbeatReport,
   type MessagePacket,
   renderCibVersion,
@@ -17,8 +18,11 @@ import {
   decideOwnership,
   electDc,
   type Hello,
+  type MalformedMessage,
+  type ParsedMessage,
   type PeerMessage,
   packHistory,
+  parseMessages,
   type Side,
 } from "../../replication/index.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
@@ -26,7 +30,13 @@ import { greetHistory } from "../operations/histories.ts";
 import { decideClaim } from "../queries/claim.ts";
 import { packDrainReport } from "../queries/drains.ts";
 import { listBesideHistory, listContestable, listUnreleasedIds } from "../queries/ownership.ts";
-import { hasPeer, isDcHere, isMeetingOver, isRingOfTwo } from "../queries/ring-members.ts";
+import {
+  explainPeerTooOld,
+  hasPeer,
+  isDcHere,
+  isMeetingOver,
+  isRingOfTwo,
+} from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { newMeeting, type RingChange, type RingPart, SYNC_COMMIT_ID } from "../state/ring-part.ts";
 import { describeVersions, findPeerVersions } from "../status/describe-configuration.ts";
@@ -57,28 +67,17 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     history: packHistory(state.localHistory, now),
     holdings: listBesideHistory(state),
     release: state.identity.release,
-    answersDeep: true,
-    watchesClients: true,
-    knowsPaths: true,
-    deploys: true,
     ...describeUnstamped(state.cib),
-    takesBack: true,
-    startsTogether: true,
-    takesBursts: true,
-    takesBatches: true,
-    backsFencing: true,
-    reportsTerms: true,
-    knowsDiskWaits: true,
-    stepsAside: true,
-    rollsBackMoves: true,
     drainReport: packDrainReport(state, now),
-    storesOnlyCopy: true,
     hasSafeDefaults: true,
     ancestors: listAncestors(state.cib),
     isUnheard: state.unheard !== null,
   };
   const greeted = { ...state, meeting: { ...state.meeting, sentHello: hello } };
-  return inTurn(greeted, [(next) => send(next, hello, now), (next) => meet(next, now)]);
+  return inTurn(greeted, [
+    (next) => send(next, { ...hello, ...HELLO_FLAGS }, now),
+    (next) => meet(next, now),
+  ]);
 }
 
 /** Takes in the peer's hello, which may be from another release. */
@@ -128,12 +127,13 @@ export function settleMeeting(state: AgentState, now: Instant): AgentStep {
   if (deadline === null || now < deadline) return withoutEffects(state);
   const { config, peer } = state.identity;
   const { sentHello, peerHello } = state.meeting;
-  const problem =
+  const cause =
     sentHello === null
       ? "this node is still busy with its earlier operations"
       : peerHello === null
         ? `its agent does not answer: is UDP port ${config.port + 1} open both ways?`
         : `waiting until ${peer.name} has stored the configuration and stopped what is kept here`;
+  const problem = explainPeerTooOld(state) ?? cause;
   const line = log("error", "meetingStalled", { problem });
   return perform({ ...state, meeting: { ...state.meeting, problem } }, line);
 }
@@ -141,6 +141,7 @@ export function settleMeeting(state: AgentState, now: Instant): AgentStep {
 /** Time at which a meeting has taken too long; null: it is over, or that was logged already. */
 export function meetingDeadline(state: AgentState): Instant | null {
   if (isMeetingOver(state) || state.meeting.problem !== null) return null;
+  if (explainPeerTooOld(state) !== null) return state.meeting.beganAt;
   const limitMs = Math.max(MEETING_MIN_MS, 3 * state.identity.config.tokenTimeoutMs);
   return state.meeting.beganAt + limitMs;
 }
@@ -208,9 +209,10 @@ export function ringAfterRing(
   if (!hasPeer) return { ...entered, channel: null, dc: state.identity.local.name };
   const { incarnation: ownIncarnation } = state.heartbeat;
   const isKnown = ownIncarnation !== null && peerIncarnation !== null;
+  const mayTalk = isKnown && explainPeerTooOld(state) === null;
   return {
     ...entered,
-    channel: isKnown ? openChannel({ ring, ownIncarnation, peerIncarnation }) : null,
+    channel: mayTalk ? openChannel({ ring, ownIncarnation, peerIncarnation }) : null,
     dc: null,
     heartbeat: { ...state.heartbeat, refused: [] },
     wereBothSeen: true,
@@ -236,28 +238,41 @@ export function acceptPacket(
 ): AgentStep {
   if (state.channel === null) return dropEvent(state);
   const received = receivePacket(state.channel, packet, now, state.burstEndsAt !== null);
-  const texts = received.effects.flatMap((effect) =>
-    effect.kind === "deliverText" ? [effect.text] : [],
-  );
-  const broken = received.effects.find((effect) => effect.kind === "broken");
-  assert(
-    broken === undefined,
-    `message channel of ring ${state.ring?.ring.seq}: ${broken?.reason}`,
-  );
+  const messages = received.effects.flatMap((effect): readonly ParsedMessage[] => {
+    if (effect.kind === "dropText") return [{ kind: "malformed", problem: effect.reason }];
+    return effect.kind === "deliverText" ? parseMessages(effect.text) : [];
+  });
   const ring = state.ring;
-  const parts = texts.map((text) => (next: AgentState): AgentStep => {
+  const parts = messages.map((message) => (next: AgentState): AgentStep => {
     // A message may end the ring for this node: the rest of the packet is then ignored.
-    return next.ring === ring ? acceptMessage(next, parseMessage(text), now) : withoutEffects(next);
+    if (next.ring !== ring) return withoutEffects(next);
+    return message.kind === "malformed"
+      ? dropMalformed(next, message, now)
+      : acceptMessage(next, message, now);
   });
   const taken = inTurn({ ...state, channel: received.state }, parts);
   const effects = [...packetsOf(received.effects), ...taken.effects];
   return { state: taken.state, effects };
 }
 
-/** The text is authentic, in a protocol that both speak: it was sealed by the peer's agent. */
-function parseMessage(text: string): PeerMessage {
-  const message: PeerMessage = JSON.parse(text);
-  return message;
+/**
+ * The nodes may know different things from now on, so the status says so until the next ring, whose
+ * hellos have the whole state. A problem that repeats is logged once.
+ */
+function dropMalformed(state: AgentState, message: MalformedMessage, now: Instant): AgentStep {
+  const { problem, requestId } = message;
+  const { local, peer } = state.identity;
+  const noted = { ...state, meeting: { ...state.meeting, malformed: problem } };
+  const line = log("error", "messageMalformed", { peer: peer.name, problem });
+  const text = `${local.name} does not understand this request; both hosts need the same release`;
+  const reply = { kind: "failed", text } as const;
+  return inTurn(noted, [
+    (next) => (state.meeting.malformed === problem ? dropEvent(next) : perform(next, line)),
+    (next) =>
+      requestId === undefined
+        ? withoutEffects(next)
+        : send(next, { kind: "forwardReply", requestId, reply }, now),
+  ]);
 }
 
 // The exchange with the heartbeat process: what it reports, and what its tokens are to say.

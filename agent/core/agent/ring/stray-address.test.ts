@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { EXAMPLE_ADDRESS } from "../../../../test/support/agent/example-address.ts";
+import { EXAMPLE_HELLO } from "../../../../test/support/agent/example-hello.ts";
 import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { stampOf } from "../../configuration/index.ts";
@@ -46,13 +47,9 @@ function agreed(
   const ring = { representative: 1, seq: 4 };
   const localHistory = historyOf("ip1", here);
   const hello: Hello = {
-    kind: "hello",
+    ...EXAMPLE_HELLO,
     stamp: stampOf(cib),
-    memberForMs: 1,
-    wasDc: false,
-    active: [],
     history: packHistory(localHistory, NOW),
-    release: "0.1.0",
   };
   return {
     ...agent,

@@ -27,13 +27,10 @@ export interface AsidePart {
     readonly asides: readonly Aside[];
   } | null;
   readonly asideAskers: readonly AsideAsker[];
-  /** The last time that this node did its part in a drain. */
-  readonly drainWatchedAt: Instant;
 }
 
 export const NOBODY_ASIDE: AsidePart = {
   asides: [],
   asidesTold: null,
   asideAskers: [],
-  drainWatchedAt: 0,
 };

@@ -36,8 +36,7 @@ export interface Meeting {
   readonly sentHello: Hello | null;
   readonly peerHello: Hello | null;
   /**
-   * The changes that the DC made while it was alone, oldest first; null: an older release does not
-   * tell them.
+   * The changes that the DC made while it was alone, oldest first; null: it has not told them.
    */
   readonly madeThere: readonly KeptChange[] | null;
   /** DC: the changes that it made while it was alone. */
@@ -46,6 +45,8 @@ export interface Meeting {
   readonly awaitsCib: boolean;
   /** DC: the peer has not yet dropped what this side keeps. */
   readonly awaitsDrop: boolean;
+  /** What was wrong with the last message that was dropped in this ring; absent: none was. */
+  readonly malformed?: string;
 }
 
 /** The heartbeat process's own report of itself and its links. */

@@ -53,8 +53,6 @@ export interface TakeoverPart {
   readonly prepared: { readonly dueAt: Instant | null; readonly isTold: boolean };
   /** Null: this node has not taken over before its gateway answered, or that has been settled. */
   readonly unheard: UnheardTakeover | null;
-  /** False if the peer's last hello showed a release that knows no such rank. */
-  readonly peerKnowsUnheard: boolean;
   /** The last report to the guard on who owns the addresses. */
   readonly ownersView: OwnersView;
   readonly keepingTerms: {
@@ -79,10 +77,6 @@ export interface TakeoverPart {
   readonly leftToPeer: readonly ResourceId[];
   /** The last time that the peer left and said that it holds nothing. Null: it never did. */
   readonly lastRelease: Release | null;
-  /** Until then the peer may have addresses that one agent has left to the next; null: never. */
-  readonly peerLeftUntilAt: Instant | null;
-  /** True when the guard that left them kept an ownership record. */
-  readonly hasPeerLeftRecord: boolean;
   /** Null: no takeover is withheld. */
   readonly withheld: Withheld | null;
   /** Null: no other host can have announced the addresses of this node. */
@@ -112,7 +106,7 @@ interface ExemptionsOnDisk {
   readonly retryAt: Instant | null;
 }
 
-/** The last reports in the last ring of two; null: there was none, as with a peer up to 0.5.0. */
+/** The last reports in the last ring of two; null: there was none. */
 interface Terms {
   readonly sent: PeerTerms | null;
   readonly sentFor: Cib["version"] | null;
@@ -182,7 +176,6 @@ export function initialTakeover(identity: Identity, now: Instant, start: AgentSt
     prepared: { dueAt: null, isTold: false },
     ownersView: { agreedIn: null, handed: [], tookOver: false },
     unheard: null,
-    peerKnowsUnheard: true,
     keepingTerms: null,
     offer: null,
     offeredService: null,
@@ -191,8 +184,6 @@ export function initialTakeover(identity: Identity, now: Instant, start: AgentSt
     ceded: [],
     leftToPeer: [],
     lastRelease: null,
-    peerLeftUntilAt: null,
-    hasPeerLeftRecord: false,
     withheld: null,
     announcing: null,
     repeatedAt: now,

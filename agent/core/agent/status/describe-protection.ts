@@ -84,7 +84,7 @@ export function witnessCoverage(state: AgentState) {
   const { tokenTimeoutMs } = identity.config;
   const startsAfterMs = witness.times.passesStartedMs;
   const { keepsRecords, trouble, times } = witness;
-  const isBound = hasPeer(state) ? meeting.peerHello?.backsFencing === true : state.isPeerBound;
+  const isBound = hasPeer(state) ? meeting.peerHello !== null : state.isPeerBound;
   const behindFencing = {
     takeoverMaxMs: takeoverMaxMs(tokenTimeoutMs, FENCING_FIRST_MS),
     deviceMs: FENCING_FIRST_MS + times.apartMs,

@@ -34,7 +34,7 @@ suite("the warning about runtime changes", () => {
       [],
     ],
     ["leaves out what traffic writes", has("here", { ...CHANGED, state: "automatic" }), []],
-    ["leaves out a peer of an older release", inspected("there", {}), []],
+    ["leaves out a peer that reports none", inspected("there", {}), []],
     ["ends with drift-ignore", property({ "drift-ignore": "runtime:/m" }), []],
   ];
   for (const [rule, edit, fixes] of rows) {

@@ -49,7 +49,7 @@ function isBlocked({ inspections }: AgentState, isHere: boolean): boolean {
   return resources.some(({ findings }) => findings.some(({ severity }) => severity === "blocks"));
 }
 
-/** A host without SELinux reports no settings, and an older release only some. */
+/** A host without SELinux reports no settings, and another release may report other ones. */
 function hasComparableSelinux({ inspections, identity, meeting }: AgentState): boolean {
   const hasSelinux = [inspections.here, inspections.there].every((known) =>
     known?.inspection.resources.some(({ facts }) =>

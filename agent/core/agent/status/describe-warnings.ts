@@ -88,7 +88,7 @@ function explainPeer(state: AgentState, now: Instant): readonly Finding[] {
     const text = "lb-agent is starting: its heartbeat process has not reported yet";
     return [findingOf("no-dc", { summary: "no DC", text })];
   }
-  if (hasPeer(state)) return explainMeeting(state, now);
+  if (hasPeer(state)) return [...explainMeeting(state, now), ...explainMalformed(state)];
   const peer = state.identity.peer.name;
   const { reason } = state.ring;
   const unseen = explainUnseen(state, now);
@@ -265,6 +265,15 @@ function explainMeeting(state: AgentState, now: Instant): readonly Finding[] {
   const text = `No agreement with ${peer}, although its heartbeats arrive: ${problem}`;
   const lookAt = `on ${peer}: journalctl -u lb-agent`;
   return [findingOf("no-agreement", { summary: `no agreement with ${peer}`, text, lookAt })];
+}
+
+function explainMalformed({ meeting, identity }: AgentState): readonly Finding[] {
+  if (meeting.malformed === undefined) return [];
+  const { name } = identity.peer;
+  const summary = `malformed message from ${name}`;
+  const text = `${name} has sent ${meeting.malformed}. It was dropped, so the nodes may disagree`;
+  const fix = `on ${name}: systemctl restart lb-agent`;
+  return [findingOf("malformed-message", { node: name, summary, text, fix })];
 }
 
 const WAITS = "Changes and moves have to wait";

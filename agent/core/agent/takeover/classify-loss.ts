@@ -4,13 +4,12 @@
  * named case. Arbitration, the witness and the rest of the takeover switch on that case.
  */
 
-import { assertNever, type Instant } from "../../../../base/index.ts";
+import { assertNever } from "../../../../base/index.ts";
 import { listPrimitives, type PeerLoss, type RingReason } from "../../model/index.ts";
 import { listAddressIds } from "../queries/addresses-elsewhere.ts";
 import { cloneOf } from "../queries/effective-values.ts";
 import { mustFencePeer } from "../queries/fencing-due.ts";
 import { isService } from "../queries/ownership.ts";
-import { findResultOnPeer } from "../queries/recent-results.ts";
 import { usesWatchdog } from "../queries/watchdog-wait.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
@@ -22,7 +21,7 @@ export interface RingEnd {
 }
 
 /** Returns the case that applies. `state` is the state before the ring ended. */
-export function classifyLoss(state: AgentState, end: RingEnd, now: Instant): PeerLoss {
+export function classifyLoss(state: AgentState, end: RingEnd): PeerLoss {
   switch (end.reason) {
     case "started":
       return "neverMet";
@@ -40,17 +39,16 @@ export function classifyLoss(state: AgentState, end: RingEnd, now: Instant): Pee
     case "goodbye":
       return end.hasPeerReleased ? "leftCleanly" : "leftWithAddresses";
     case "peerUnwell":
-      return classifyAgentDown(state, end, now);
+      return classifyAgentDown(state, end);
     default:
       return assertNever(end.reason);
   }
 }
 
 /** Classifies a peer whose agent has ended or hangs, by what may remain on its host. */
-function classifyAgentDown(state: AgentState, end: RingEnd, now: Instant): PeerLoss {
+function classifyAgentDown(state: AgentState, end: RingEnd): PeerLoss {
   if (!end.hasPeerReleased) return "agentDownWithAddresses";
   if (mayRunServersAlone(state)) return "agentDownWithServers";
-  if (mayHoldUnknownAddresses(state, now)) return "agentDownUnprobed";
   return mustFencePeer(state) || usesWatchdog(state) ? "releasedBeforeFencing" : "released";
 }
 
@@ -72,24 +70,7 @@ export function mayRunServersAlone(state: AgentState): boolean {
   return peer.some((one) => !addresses.has(one.resource) && isService(state, "peer", one));
 }
 
-/** True if the peer's guard keeps an ownership record, as it does from release 0.4.0 on. */
-export function keepsOwnershipRecord({ peerFacts }: AgentState): boolean {
-  return peerFacts?.stance !== undefined;
-}
-
 function mayServeWithoutAddress({ cib }: AgentState): boolean {
   if (listAddressIds(cib).length === 0) return true;
   return listPrimitives(cib).some(({ id }) => cloneOf(cib, id)?.isPromotable === true);
-}
-
-/**
- * True if the peer's new guard may be unaware of addresses that the previous guard left behind.
- * Guards up to release 0.3.0 write no ownership record, so their successor learns of those
- * addresses only when its agent has probed them.
- */
-function mayHoldUnknownAddresses(state: AgentState, now: Instant): boolean {
-  if (now >= (state.peerLeftUntilAt ?? now)) return false;
-  if (state.hasPeerLeftRecord && keepsOwnershipRecord(state)) return false;
-  const isPending = (id: string) => findResultOnPeer(state, id) === "pending";
-  return state.meeting.peerHello === null || listAddressIds(state.cib).some(isPending);
 }

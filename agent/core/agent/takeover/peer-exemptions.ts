@@ -58,7 +58,7 @@ export function exemptionsAtLoss(state: AgentState, now: Instant): PeerExemption
     );
     return { ...peerMark, ids };
   }
-  // A peer that sends reports of its exemptions relies only on what this node has reported.
+  // A peer that has sent a report of its exemptions relies only on what this node has reported.
   if (state.terms.received !== null) return peerMark;
   const unmanaged = [...listUnmanaged(state, now), ...(openCommit?.unmanaged ?? [])];
   return { ...peerMark, ids: [...new Set([...peerMark.ids, ...listHeldByPeer(state, unmanaged)])] };
@@ -81,12 +81,7 @@ export function acceptPeerTerms(state: AgentState, received: PeerTerms, now: Ins
 
 function updateExemptions(state: AgentState): AgentState {
   if (!hasPeer(state) || !isMeetingOver(state)) return state;
-  // A peer up to release 0.5.0 waits for no report. It relies on a change of the configuration as
-  // soon as it receives it, so a change that is still being committed counts too.
-  const isAhead = state.meeting.peerHello?.reportsTerms !== true;
-  const coming = isAhead ? state.openCommit?.unmanaged : [];
-  const unmanaged = [...(state.kept.unmanaged ?? []), ...(coming ?? [])];
-  const ids = listHeldByPeer(state, unmanaged);
+  const ids = listHeldByPeer(state, state.kept.unmanaged ?? []);
   const fencing = configuredFencingRole(state);
   const before = state.peerMark;
   const isSame = fencing === before.fencing && ids.join(" ") === before.ids.join(" ");
@@ -118,8 +113,8 @@ function store(state: AgentState, now: Instant): AgentStep {
  * Sends the peer the exemptions that are certainly on this disk, and the wish for the short wait.
  */
 function report(state: AgentState, now: Instant): AgentStep {
-  const { meeting, markOnDisk, terms } = state;
-  const isDue = meeting.peerHello?.reportsTerms === true && hasPeer(state) && isMeetingOver(state);
+  const { markOnDisk, terms } = state;
+  const isDue = hasPeer(state) && isMeetingOver(state);
   if (!isDue || markOnDisk.openWrites > 0) return withoutEffects(state);
   const { sure: stored } = markOnDisk;
   const { version } = state.cib;

@@ -36,12 +36,7 @@ import { listProbeTargets } from "../queries/takeover-evidence.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import type { RingChange } from "../state/ring-part.ts";
 import { NO_TERMS, NOTHING_OWN, type TakeoverPart } from "../state/takeover-part.ts";
-import {
-  areAddressesReleased,
-  classifyLoss,
-  keepsOwnershipRecord,
-  mayRunServersAlone,
-} from "./classify-loss.ts";
+import { areAddressesReleased, classifyLoss, mayRunServersAlone } from "./classify-loss.ts";
 import { exemptionsAfterRelease, exemptionsAtLoss, exemptionsAtStart } from "./peer-exemptions.ts";
 
 /** Begins to probe the peer's addresses, because its heartbeat tokens are overdue. */
@@ -112,7 +107,7 @@ function takeoverAfterLoss(
   now: Instant,
 ): Partial<TakeoverPart> {
   const parting = hasPeer(state) ? recordParting(state, now) : {};
-  const loss = classifyLoss(state, change, now);
+  const loss = classifyLoss(state, change);
   if (loss === "neverMet") return { peerMark: exemptionsAtStart(state), ...parting };
   const lost: Partial<TakeoverPart> = {
     ...parting,
@@ -125,27 +120,16 @@ function takeoverAfterLoss(
     const peerMark = exemptionsAfterRelease(state, parting.peerMark ?? state.peerMark);
     return { ...lost, peerMark, lastRelease: { at: now, resources: listStartedOnPeer(state) } };
   }
-  switch (loss) {
-    case "evicted":
-      // The peer may have started anything, so this node restarts nothing without evidence.
-      return { ...lost, ownAtLoss: NOTHING_OWN };
-    case "agentDownWithAddresses": {
-      const peerLeftUntilAt = now + HELD_FOR_AGENT_MAX_MS;
-      return { ...lost, peerLeftUntilAt, hasPeerLeftRecord: keepsOwnershipRecord(state) };
-    }
-    default:
-      return lost;
-  }
+  // After an eviction the peer may have started anything, so nothing restarts without evidence.
+  return loss === "evicted" ? { ...lost, ownAtLoss: NOTHING_OWN } : lost;
 }
 
 /** Records what both nodes knew when they were last together, for the decisions made apart. */
 function recordParting(state: AgentState, now: Instant): Partial<TakeoverPart> {
-  const { peerHello } = state.meeting;
   return {
     ownAtLoss: listOwnResources(state),
     peerMark: exemptionsAtLoss(state, now),
     isPeerBound: findPeerBound(state),
-    peerKnowsUnheard: peerHello ? peerHello.isUnheard !== undefined : state.peerKnowsUnheard,
     isServiceStranded: false,
   };
 }
@@ -206,12 +190,11 @@ function findShortWait(state: AgentState, { silentForMs }: RingChange, now: Inst
 }
 
 /**
- * True if the peer also lets the witness decide when fencing fails. Its release must support that,
- * and the nodes must have finished their meeting, or the peer may have other cluster properties.
+ * True if the peer also lets the witness decide when fencing fails. The nodes must have finished
+ * their meeting, or the peer may have other cluster properties.
  */
 function findPeerBound(state: AgentState): boolean {
-  const isAble = state.meeting.peerHello?.backsFencing === true;
-  return isAble && isFencingBacked(state) && isMeetingOver(state);
+  return isFencingBacked(state) && isMeetingOver(state);
 }
 
 /** Lists the resources that the running transition takes down and brings up again on this node. */

@@ -4,20 +4,13 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
-import {
-  type Constraint,
-  isAddressAgent,
-  type OwnersView,
-  type ResourceId,
-  readProperty,
-} from "../../model/index.ts";
+import { isAddressAgent, type OwnersView, type ResourceId } from "../../model/index.ts";
 import { findPrimitive } from "../queries/effective-values.ts";
 import { rankOfTakeover } from "../queries/isolation.ts";
 import { traitsIn } from "../queries/network-paths.ts";
 import { isLeftToPeer, listInHandover, listUnreleased } from "../queries/ownership.ts";
-import { findResultOnPeer, hasSameResults, listHandingOver } from "../queries/recent-results.ts";
+import { hasSameResults, listHandingOver } from "../queries/recent-results.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
-import { listWatchedIds } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { inTurn, perform, withoutEffects } from "../updates/effects.ts";
 import { takeBackCeded } from "./give-way.ts";
@@ -77,8 +70,7 @@ function listIpsOf({ ownership }: AgentState, ids: readonly ResourceId[]): reado
 
 /** True if the nodes have met, and no address is on both of them except during a handover. */
 function areOwnersAgreed(state: AgentState, handingOver: ReadonlySet<ResourceId>): boolean {
-  if (!hasPeer(state) || !isMeetingOver(state) || isAnyOnBoth(state, handingOver)) return false;
-  return state.ownersView.agreedIn === state.ring?.ring || !awaitsOlderPeer(state);
+  return hasPeer(state) && isMeetingOver(state) && !isAnyOnBoth(state, handingOver);
 }
 
 /** True if this host is starting an address, or has started one since the nodes last agreed. */
@@ -113,17 +105,4 @@ function isAnyOnBoth(state: AgentState, handed: ReadonlySet<ResourceId>): boolea
   if (both.length === 0) return false;
   const moving = new Set([...handed, ...listHandingOver(state, "peer")]);
   return both.some(({ resource }) => !moving.has(resource));
-}
-
-/**
- * True while the peer has not yet probed all addresses, and runs a release up to 0.3.0. Such a peer
- * sends no ownership record, so after a cleanup only its probes show what it holds.
- */
-function awaitsOlderPeer(state: AgentState): boolean {
-  const { cib, meeting } = state;
-  if (meeting.peerHello?.holdings !== undefined) return false;
-  const isChosen = (one: Constraint) => "discovery" in one && one.discovery !== "always";
-  const areAllProbed = readProperty(cib.properties, "enable-startup-probes");
-  if (!areAllProbed || cib.constraints.some(isChosen)) return false;
-  return [...listWatchedIds(state)].some((id) => findResultOnPeer(state, id) === "none");
 }

@@ -111,7 +111,7 @@ function announceHeard(state: AgentState, unheard: UnheardTakeover | null, now: 
   return perform(announced.state, ...announced.effects, line);
 }
 
-/** True once the nodes agree on the owners, or the peer's release (up to 0.7.0) knows no ranks. */
-function isSettled({ ownersView, ring, meeting: { peerHello } }: AgentState): boolean {
-  return ownersView.agreedIn === ring?.ring || (peerHello !== null && !("isUnheard" in peerHello));
+/** True once the nodes agree on the owners. */
+function isSettled({ ownersView, ring }: AgentState): boolean {
+  return ownersView.agreedIn === ring?.ring;
 }

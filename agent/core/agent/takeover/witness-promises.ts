@@ -58,7 +58,7 @@ export function noteRightsLost(state: AgentState): AgentStep {
 }
 
 function exchange(state: AgentState, now: Instant): AgentStep {
-  const { witness, meeting, cib } = state;
+  const { witness, cib } = state;
   if (witness === null || !hasPeer(state) || !isMeetingOver(state)) return withoutEffects(state);
   const isSilent =
     isWitnessSilent(witness) &&
@@ -67,7 +67,6 @@ function exchange(state: AgentState, now: Instant): AgentStep {
   const { state: promises, report } = exchangePromises(witness.promises, {
     isSilent,
     isOwner: isSilent && isOwner(state, witness),
-    isPeerAble: meeting.peerHello !== null,
   });
   const next = withPromises(state, promises);
   return report === null

@@ -22,7 +22,7 @@ const GATHERED: readonly PeerMessage["kind"][] = ["history", "action", "actions"
 export function send(state: AgentState, message: PeerMessage, now: Instant): AgentStep {
   const { channel, meeting } = state;
   if (channel === null) return withoutEffects(state);
-  const mayWait = meeting.peerHello?.takesBatches === true && GATHERED.includes(message.kind);
+  const mayWait = meeting.peerHello !== null && GATHERED.includes(message.kind);
   if (!mayWait || !hasManyResources(state)) {
     return andThen(sendGathered(state, now), (next) => sendNow(next, message, now));
   }

@@ -27,7 +27,8 @@ const VERSION = object({ adminEpoch: COUNT, epoch: COUNT, numUpdates: COUNT });
 /** Version of the configuration; compared in the order of its members. */
 export interface CibVersion extends ValueOf<typeof VERSION> {}
 
-const STAMP = object({ version: VERSION, digest: TEXT });
+/** The shape of a stamp. */
+export const STAMP = object({ version: VERSION, digest: TEXT });
 
 /** Names one content of the CIB: equal versions with different digests have diverged. */
 export interface CibStamp extends ValueOf<typeof STAMP> {}

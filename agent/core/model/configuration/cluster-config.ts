@@ -73,7 +73,7 @@ export const GUEST_MS = {
   aloneAfter: PROFILE_TOKEN_MS.guest + 2000,
 } as const;
 
-/** True for the token timeout of `guest`. Files give that number: older releases lack the name. */
+/** True for the token timeout of `guest`. Files give that number in place of the name. */
 export function isGuest(tokenTimeoutMs: number): boolean {
   return tokenTimeoutMs === PROFILE_TOKEN_MS.guest;
 }

@@ -70,6 +70,7 @@ export type ObjectOf<All> = Joined<
 
 type OfKind = ObjectForm & { readonly kind: string };
 
+/** The shape of an object with a member `kind`. */
 export type Kind<Value> = Shape<Value> & OfKind;
 
 /** A text. */
@@ -138,6 +139,7 @@ export function kind<Name extends string, All extends Members>(
   return { form: "object", kind: name, members };
 }
 
+/** An object of one of these kinds. */
 export function oneOf<Kinds extends readonly OfKind[]>(
   ...kinds: Kinds
 ): Shape<ValueOf<Kinds[number]>> {

@@ -15,14 +15,10 @@ export interface TokenFacts {
   readonly cibVersion: CibVersion;
   /** Addresses that this node holds by lease; sorted, at most 16. */
   readonly holds: readonly string[];
-  /** Release of the agent, such as `0.1.0`, for `status`. */
+  /** Release of the agent. The peer refuses one that is too old. */
   readonly release: string;
-  /**
-   * The node's offer state. Releases up to 0.3.0 send none: their guard ends with its agent, and
-   * keeps no ownership record.
-   */
-  readonly stance?: OfferState;
-  /** Absent if the guard has nothing to signal. Releases up to 0.4.0 never send a signal. */
+  readonly stance: OfferState;
+  /** Absent if the guard has nothing to signal. */
   readonly signal?: GuardSignal;
 }
 
@@ -36,8 +32,7 @@ export const TOKEN_HOLDS_MAX = 16;
  * - `undertakes`: the sender grants that hold-off. It adds no address for a while, and its agent
  *   has to gather the evidence for a takeover again.
  * - `serverDown`: the sender holds addresses without an agent, and all its server ports are closed.
- * - `isolated`: no machine has answered the sender since it took over (see `UnheardRank`). Releases
- *   up to 0.8.0 ignore this signal.
+ * - `isolated`: no machine has answered the sender since it took over (see `UnheardRank`).
  */
 export type GuardSignal = "asks" | "undertakes" | "serverDown" | "isolated";
 
@@ -91,7 +86,6 @@ export interface OwnershipRecord {
   readonly right?: HoldRight;
   /** Addresses that may be here without a lifetime; they need no guard. */
   readonly unmanaged: readonly string[];
-  readonly isPeerOlder: boolean;
   /** See `TookOver`. For release 0.8.0 an unheard takeover is stored as none. */
   readonly tookOver: boolean;
   /** Absent: the addresses are not from an unheard takeover. */
@@ -110,8 +104,8 @@ export interface OwnershipRecord {
 
 /** The facts from the peer's last heartbeat token that the local guard needs. */
 export interface PeerGuardView {
-  /** `silent` if no tokens arrive; `older` if the peer runs 0.3.0 or older, which sends none. */
-  readonly offerState: OfferState | "silent" | "older";
+  /** `silent` if no tokens arrive. */
+  readonly offerState: OfferState | "silent";
   /** True while the peer's tokens show that it receives this node's tokens. */
   readonly isLive: boolean;
   /** True while the peer receives this node's tokens and claims no takeover. */
@@ -440,7 +434,7 @@ export interface HoldNotice {
   readonly nic: string;
   /**
    * One address, or several, sorted and joined by spaces. "": more than are named one by one.
-   * "restarted": an address on this link has come back; releases up to 0.4.0 ignore that.
+   * "restarted": an address on this link has come back.
    */
   readonly addresses: string;
   readonly tookOver: TookOver;
@@ -449,9 +443,9 @@ export interface HoldNotice {
 /**
  * The rank of a takeover by a host that does not know whether it reaches the clients.
  *
- * - `unheard`: it loses the tie-break. Releases up to 0.7.0 do not recognise such a notice.
+ * - `unheard`: it loses the tie-break.
  * - `isolated`: no machine has answered the host at all, so an owner does not even give way if the
- *   host is deaf. Releases up to 0.8.0 do not recognise such a notice.
+ *   host is deaf.
  */
 export type UnheardRank = "unheard" | "isolated";
 

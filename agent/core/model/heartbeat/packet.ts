@@ -33,9 +33,9 @@ export interface Token {
   readonly proposal: RingId | null;
   /**
    * The sender hears nothing from the peer, and takes over, or has taken over, the peer's
-   * resources. Null: its release does not send this.
+   * resources.
    */
-  readonly claims: boolean | null;
+  readonly claims: boolean;
   readonly facts: TokenFacts;
 }
 

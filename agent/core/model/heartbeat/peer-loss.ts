@@ -27,8 +27,6 @@ export type PeerLoss =
   | "agentDownWithAddresses"
   /** The peer's agent is down. The host has no address, but may still run a server. */
   | "agentDownWithServers"
-  /** The peer's agent is down, and its guard may not know of addresses that are still there. */
-  | "agentDownUnprobed"
   /** The peer's agent is down and its addresses are released, but it must be fenced or reset. */
   | "releasedBeforeFencing"
   /** The peer's agent is down and its addresses are released. They may be taken over at once. */
@@ -45,14 +43,13 @@ const REASON_OF_LOSS: Readonly<Record<PeerLoss, RingReason>> = {
   leftWithAddresses: "goodbye",
   agentDownWithAddresses: "peerUnwell",
   agentDownWithServers: "peerUnwell",
-  agentDownUnprobed: "peerUnwell",
   releasedBeforeFencing: "peerUnwell",
   released: "peerUnwell",
 };
 
 /**
- * The form in which the agent's state stores a loss. Recordings of earlier releases hold only this
- * reason, so later decisions use the predicates below, which need nothing else.
+ * The form in which the agent's state stores a loss. Later decisions use the predicates below,
+ * which need nothing else.
  */
 export function storedReasonOf(loss: PeerLoss): RingReason {
   return REASON_OF_LOSS[loss];

@@ -41,10 +41,7 @@ export interface WitnessRecord {
   /** Sequence number of the ring that the writer was in. */
   readonly ring: number;
   readonly right: WitnessRight;
-  /**
-   * Set if the node accepts that `witness-promise-timeout` ends its right `sole`. Releases up to
-   * 0.5.0 never set it.
-   */
+  /** Set if the node accepts that `witness-promise-timeout` ends its right `sole`. */
   readonly canExpire?: true;
 }
 

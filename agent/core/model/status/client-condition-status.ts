@@ -19,7 +19,7 @@ export interface BackendGroupStatus {
   readonly state: "ok" | "failing" | "maintenance" | "unknown";
 }
 
-/** These members are absent or empty in the status of an agent before 0.8.0. */
+/** The condition of the clients, and what is to blame for it. */
 export interface ClientConditionStatus {
   readonly condition?: ClientCondition;
   /** The paths, backends of HAProxy or ports that fail. Empty also where no part is to blame. */

@@ -50,6 +50,7 @@ const LOG_EVENT_NAMES = [
   "meetingStalled",
   "versionRefused",
   "messageRefused",
+  "messageMalformed",
   "channelBroken",
   "readinessChanged",
   "readinessWarned",
@@ -118,20 +119,4 @@ export function eventNumber({ id }: Pick<ClusterEvent, "id">): number {
 /** The id of a node's event with this number. */
 export function eventId(node: NodeName, number: number): string {
   return `${node}-${number}`;
-}
-
-const QUERY = /^lb-cluster events after (\d{1,16})$/;
-
-/**
- * The file name by which a node requests the peer's events after this number. Events are requested
- * like a file so that an older release refuses the request.
- */
-export function eventsFileName(afterNumber: number): string {
-  return `lb-cluster events after ${afterNumber}`;
-}
-
-/** The number in such a name; null: the name of something else. */
-export function parseEventsFile(name: string): number | null {
-  const number = QUERY.exec(name)?.[1];
-  return number === undefined ? null : Number(number);
 }

@@ -193,6 +193,11 @@ const ROWS = {
     "the agent of a node keeps exiting: resources avoid that node",
   ],
   "no-agreement": ["failover", "event", "the nodes hear each other but cannot agree"],
+  "malformed-message": [
+    "failover",
+    "soon",
+    "a message of the other node was malformed, and was dropped",
+  ],
   "slow-start": [
     "failover",
     "later",

@@ -17,7 +17,7 @@ export type FixKind = "clear" | "cleanup" | "constraints" | "copy" | "deploy" | 
 /**
  * One problem, whoever found it: status, readiness, doctor or verify. Code, node and resource say
  * which problem it is. The texts are for people, and no code looks into them: what code needs to
- * know is in the optional members, which older releases do not send.
+ * know is in the optional members.
  */
 export interface Finding {
   readonly code: string;
@@ -139,10 +139,6 @@ export function renderFinding(finding: Finding): string {
  * here and nowhere else, and only where no code comes with them.
  */
 const RELEASED_WORDS = {
-  forbidden: /^may not run there/,
-  "port-taken": /: taken by .*, expected it to be free/,
-  "unknown-files": /none of them is among those/,
-  "unknown-drill": /request drill: not/,
   // Releases that share no protocol still share these words: every release has to keep them.
   "other-protocol": /^protocol of the client/,
   // Notes travel as plain lines in the words of pcs, and released clients sort them by these.

@@ -35,7 +35,7 @@ export interface ComparedFact {
   readonly kind: (typeof COMPARED_KINDS)[number];
   readonly name: string;
   readonly value: string;
-  /** For a certificate: its names and dates. Release 0.4.0 sends none. */
+  /** For a certificate: its names and dates. */
   readonly about?: string;
   /** For the stock certificate and key of a distribution: whether they still name only the host. */
   readonly isPlaceholder?: boolean;
@@ -105,7 +105,7 @@ export interface ResourceInspection {
   /** Certificate files in whose place the server still serves one that expires sooner. */
   readonly servedUntil?: readonly ServedCertificate[];
   readonly presented?: PresentedCertificates;
-  /** Empty: the server does not run there. Absent: it has no such state, or an older release. */
+  /** Empty: the server does not run there. Absent: it has no such state. */
   readonly runtime?: readonly RuntimeItem[];
   readonly notes?: readonly ResourceNote[];
   /** True when it runs there although the cluster has not started it there; else left out. */
@@ -137,20 +137,20 @@ export interface HostInspection {
   readonly stateFolder: string;
   /** Problem with the folder for the agent's own log; "": none. */
   readonly logFolder: string;
-  /** Problem with cluster.yaml or the key, as they are now; "": none. Absent: an older release. */
+  /** Problem with cluster.yaml or the key, as they are now; "": none. */
   readonly clusterFiles?: string;
   /** The files that this problem is about; `changed`: they are valid, but not yet in use. */
   readonly filesAmiss?: {
     readonly how: "changed" | "damaged";
     readonly names: readonly ("cluster.yaml" | "authkey")[];
   };
-  /** When cluster.yaml was last written. Absent: an older release. */
+  /** When cluster.yaml was last written. */
   readonly configWrittenAtWallMs?: number;
   /** True: the agent accepts a second key. */
   readonly hasSecondKey?: boolean;
-  /** Problem with the file of the configuration; "" and absent as above. */
+  /** Problem with the file of the configuration; "": none. */
   readonly cibFile?: string;
-  /** Results for the mechanisms that the configuration needs. Absent: an older release. */
+  /** Results for the mechanisms that the configuration needs. */
   readonly selfTest?: readonly MechanismResult[];
   readonly malfunctions?: readonly Malfunction[];
   readonly witnessFaults?: readonly WitnessFault[];
@@ -193,13 +193,12 @@ export interface HostPorts {
 /** Findings of a node for all resources; ordered by resource, facts by kind and name. */
 export interface Inspection {
   readonly resources: readonly ResourceInspection[];
-  /** Hardware addresses of the node, in lower case; an older release does not send them. */
+  /** Hardware addresses of the node, in lower case. */
   readonly macs?: readonly string[];
-  /** Absent: there is no address, the tables are too large, or the release does not send them. */
+  /** Absent: there is no address, or the tables are too large. */
   readonly routing?: HostRouting;
-  /** Absent: there is no address, there are too many sockets, or the release does not send them. */
+  /** Absent: there is no address, or there are too many sockets. */
   readonly ports?: HostPorts;
-  /** Left out by releases that do not inspect the host. */
   readonly host?: HostInspection;
 }
 

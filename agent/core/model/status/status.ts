@@ -55,7 +55,7 @@ export interface ClusterStatus {
   /** One entry per node: could it start what it does not run now, and start again what it runs? */
   readonly readiness: readonly ReadinessStatus[];
   readonly drift: DriftStatus;
-  /** The cluster's current handling of each kind of failure. Absent: from an older release. */
+  /** The cluster's current handling of each kind of failure. */
   readonly coverage?: readonly Coverage[];
   /** Fencings of either node, also failed ones; the newest first. Absent: none. */
   readonly fencings?: readonly FencingRecord[];
@@ -63,11 +63,11 @@ export interface ClusterStatus {
   readonly watchdogs?: WatchdogsStatus | null;
   /** The last interruption of the service. Null or absent: none is known. */
   readonly lastInterruption?: Interruption | null;
-  /** Files with the certificates that resources use on this node. Absent: from an older release. */
+  /** Files with the certificates that resources use on this node. */
   readonly certificates?: readonly string[];
-  /** Those of them in whose place an older one is still served. Absent: from an older release. */
+  /** Those of them in whose place an older one is still served. */
   readonly oldCertificates?: readonly ServedCertificate[];
-  /** What the service watch sees of each host. Absent: from an older release. */
+  /** What the service watch sees of each host. */
   readonly watched?: readonly WatchedPath[];
   /** What real clients get. Null or absent: the service watch is off, or no host has an address. */
   readonly clients?: ClientStatus | null;
@@ -240,7 +240,7 @@ export interface NodeStatus {
   readonly attributes: NameValues;
   readonly release: string;
   readonly addresses: readonly string[];
-  /** Null: not known, for example because the node is away or has an older release. */
+  /** Null: not known, for example because the node is away. */
   readonly host: HostFacts | null;
   /** Time since which it is offline, or else in standby. Absent or 0: it is not, or not known. */
   readonly sinceWallMs?: number;

@@ -97,7 +97,7 @@ export function isAgentChanged({ primitive }: Resource, { lastCall }: ResourceHi
 /**
  * True when the definition of a failed operation has changed since: other parameters of its
  * resource, another agent, another timeout. The former definition is recorded with the failure;
- * without that record (from an older release, or from Pacemaker) it counts as unchanged.
+ * without that record (in a history from Pacemaker) it counts as unchanged.
  */
 export function isRedefined(facts: Facts, copy: Copy, failure: KnownFailure): boolean {
   const { operation: task, intervalMs, definition } = failure;
