@@ -31,6 +31,7 @@ import { runProgram } from "./program.ts";
 import type { Session } from "./session.ts";
 
 const NODES = ["p1", "p2"];
+const STATUS = { ...EXAMPLE_STATUS, release: RELEASE };
 
 interface Answer {
   readonly message?: ApiMessage;
@@ -50,7 +51,7 @@ suite("lbctl over a unix socket, with the real configuration behind it", () => {
     if (override !== null) return override;
     switch (name) {
       case "getStatus":
-        return { message: { status: encodeStatus(EXAMPLE_STATUS) } };
+        return { message: { status: encodeStatus(STATUS) } };
       case "getCib":
         return { message: { cib: encodeCib(cib) } };
       case "runCommand":
@@ -213,9 +214,9 @@ Ticket Constraints:
     const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
     const rating = "protected";
     const verdictParts = { state: verdict, ongoing: "", past: "", tone: "good", rating };
-    assert.deepEqual(whole, { ...EXAMPLE_STATUS, rating, verdict, verdictParts, timeZone });
+    assert.deepEqual(whole, { ...STATUS, rating, verdict, verdictParts, timeZone });
     const part: unknown = JSON.parse(await mustRun("status quorum --output-format=json"));
-    assert.deepEqual(part, EXAMPLE_STATUS);
+    assert.deepEqual(part, STATUS);
   });
 
   test("a command names what it is for", async () => {
@@ -319,6 +320,12 @@ Ticket Constraints:
       `Error: no lb-agent on this host: ${folder}/none/agent.sock does not exist; ` +
         'start it with "lbctl cluster start"\n',
     ]);
+  });
+
+  test("the status of an agent that is too old is refused", async () => {
+    override = { message: { status: encodeStatus({ ...STATUS, release: "0.8.0" }) } };
+    const error = "lb-agent on this host runs release 0.8.0, but lbctl needs 0.9.0 or later";
+    assert.deepEqual(await run("status"), [3, "", `Error: ${error}; restart it\n`]);
   });
 
   test("help is a word too, as with pcs", async () => {
