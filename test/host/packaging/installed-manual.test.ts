@@ -91,7 +91,7 @@ suite("the installed manual", () => {
         );
       });
 
-      test("programs, units, examples and manual pages name installed pages, or the sources", () => {
+      test("programs, units, examples and manual pages name installed pages or the sources", () => {
         const named = listFiles(root)
           .filter((path) => !path.endsWith(".md") && path !== join(manual, changelog))
           // Roff escapes its hyphens.

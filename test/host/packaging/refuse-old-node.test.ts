@@ -60,8 +60,8 @@ END
     // The machine may have Pacemaker's tools.
     upgrade: "dpkg --no-triggers --force-conflicts,overwrite -i",
     files: ({ deb, toolsDeb, cockpitDeb }) => [deb, toolsDeb, cockpitDeb],
-    listInstalled: `dpkg-query -W -f '\${db:Status-Status} \${Package} \${Version}\\n' 'lb-cluster*' |
-      sed -n '/^not-installed/d; s/^installed //; s/-[01]$//p'`,
+    listInstalled: `dpkg-query -W -f '\${db:Status-Status} \${Package} \${Version}\\n' \\
+      'lb-cluster*' | sed -n '/^not-installed/d; s/^installed //; s/-[01]$//p'`,
   },
 ];
 
