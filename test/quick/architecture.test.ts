@@ -18,6 +18,7 @@ import {
 } from "./architecture/import-table.ts";
 import { checkOwnershipReaders } from "./architecture/ownership-readers.ts";
 import { checkPropertyReaders } from "./architecture/property-readers.ts";
+import { checkReleaseNames } from "./architecture/release-names.ts";
 import { checkSiteFiles } from "./architecture/site-files.ts";
 import { readSources } from "./architecture/source.ts";
 import { checkStandardStreams } from "./architecture/standard-streams.ts";
@@ -39,6 +40,7 @@ const RULES = [
   { sentence: "no cluster property is read by a bare string", check: checkPropertyReaders },
   { sentence: "the site's files are read, compared and written in one way", check: checkSiteFiles },
   { sentence: "no standard stream is used synchronously", check: checkStandardStreams },
+  { sentence: "only migrations and the oldest peer name a release", check: checkReleaseNames },
 ] as const;
 
 suite("architecture", () => {

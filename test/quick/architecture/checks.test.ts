@@ -12,6 +12,7 @@ import {
   checkTypeAssertions,
 } from "./checks.ts";
 import { checkImportTable, checkModulesAreClosed, checkNoCircles } from "./import-table.ts";
+import { checkReleaseNames } from "./release-names.ts";
 import { checkSiteFiles } from "./site-files.ts";
 import { type Finding, importsOf, type SourceFile, sourceFile } from "./source.ts";
 import { checkStateParts } from "./state-parts.ts";
@@ -32,6 +33,11 @@ const rows: readonly Row[] = [
   [checkSentences, "ctl/a.ts", '(one: Finding) => one.fix === "" || one.text !== "";', 0],
   [checkSentences, "ctl/a.ts", 'const lines = text.split("\\n");', 0],
   [checkSentences, "ctl/a.test.ts", 'reason.startsWith("a");', 0],
+  [checkReleaseNames, "ctl/a.ts", "// Absent up to 0.8.0.", 1],
+  [checkReleaseNames, "site/a.ts", "// An older\n// peer sends none.", 1],
+  [checkReleaseNames, "ctl/a.ts", '"10.0.2.0/24"; "0.1.0.7"; // An older copy.', 0],
+  [checkReleaseNames, "migrations/a.ts", "// Absent up to 0.8.0.", 0],
+  [checkReleaseNames, "agent/core/model/oldest-peer.ts", "// 0.9.0 expects it.", 0],
   // Import table: core.
   [checkImportTable, "base/a.ts", 'import { a } from "./b.ts";', 0],
   [checkImportTable, "base/a.ts", 'import { a } from "../model/index.ts";', 1],

@@ -139,7 +139,7 @@ export function compareCibVersion(a: CibVersion, b: CibVersion): number {
   return a.adminEpoch - b.adminEpoch || a.epoch - b.epoch || a.numUpdates - b.numUpdates;
 }
 
-/** Text form of a CIB version, `0.12.0`, as Pacemaker prints it. */
+/** Text form of a CIB version, `0.12.3`, as Pacemaker prints it. */
 export function renderCibVersion(version: CibVersion): string {
   return `${version.adminEpoch}.${version.epoch}.${version.numUpdates}`;
 }
