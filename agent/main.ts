@@ -107,7 +107,7 @@ function main(): void {
     ...startOf(files, disk),
     isPeerFenced: takePeerMark(folders.runFolder, "peer-fenced"),
     wasUnblocked: takePeerMark(folders.runFolder, "quorum-unblocked"),
-    unmanagedOnBoth: readUnmanagedMark(folders.runFolder),
+    unmanagedOnBoth: readUnmanagedMark(folders.runFolder, (line) => log.write(line)),
   };
   const node = { start, files, log, events, disk, release: RELEASE, environment: process.env };
   const programFolder = dirname(realpathSync(process.argv[1] ?? "."));

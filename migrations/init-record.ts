@@ -1,6 +1,6 @@
 /** `init.json`: what `init` and `join` have changed on this host. */
 import { list, object, TEXT, VALUES, type ValueOf } from "../agent/core/model/index.ts";
-import { type Opened, openChecked } from "./opened.ts";
+import { type Opened, openChecked, refuseNewer } from "./opened.ts";
 
 const ENTRY = object({
   key: TEXT,
@@ -24,12 +24,14 @@ const RECORD = object({
 export type ChangeRecord = ValueOf<typeof RECORD>;
 
 /** Releases 0.4.0 to 0.9.0 write their format as the key of an entry without an effect. */
-const FORMAT_KEY = "format 1";
+const FORMAT_KEY = /^format (\d+)$/;
 
 /** The record, with only the entries that stand for a change. */
 export function openInitRecord(file: string, stored: unknown): Opened<ChangeRecord> {
   const opened = openChecked(file, stored, RECORD);
   if (opened.kind !== "opened") return opened;
-  const entries = opened.value.entries.filter(({ key }) => key !== FORMAT_KEY);
-  return { kind: "opened", value: { ...opened.value, entries } };
+  const [format = 1] = opened.value.entries.flatMap(({ key }) => FORMAT_KEY.exec(key)?.[1] ?? []);
+  const entries = opened.value.entries.filter(({ key }) => !FORMAT_KEY.test(key));
+  const value = { ...opened.value, entries };
+  return refuseNewer(file, Number(format), 1) ?? { kind: "opened", value };
 }

@@ -39,8 +39,8 @@ interface KeeperPorts extends ActionPorts {
 
 export class BackendKeeper {
   readonly #ports: KeeperPorts;
-  /** Why the file must not be written; null: it may. */
-  readonly #refusal: string | null;
+  /** True if the file has a newer format, and so must not be written. */
+  readonly #isRefused: boolean;
   #state = NO_BACKENDS;
   /** Looks follow one another, and so do writes. */
   #looks: Promise<void> = Promise.resolve();
@@ -51,7 +51,9 @@ export class BackendKeeper {
     this.#ports = ports;
     const path = join(ports.stateFolder, FILE);
     const opened = openBackendOrders(path, parseJson(readText(path)));
-    this.#refusal = opened.kind === "newer" ? opened.problem : null;
+    this.#isRefused = opened.kind === "newer";
+    if (opened.kind === "newer")
+      ports.log({ level: "warning", event: "storeRefused", fields: { problem: opened.problem } });
     // Without a usable file, the peer has the same orders and sends them.
     if (opened.kind !== "opened") return;
     const { orders, seen } = opened.value;
@@ -148,9 +150,9 @@ export class BackendKeeper {
   }
 
   #store(): void {
+    if (this.#isRefused) return;
     const path = join(this.#ports.stateFolder, FILE);
     const write = async (): Promise<void> => {
-      if (this.#refusal !== null) throw new Error(this.#refusal);
       const { orders, seen } = this.#state;
       await writeFile(`${path}.new`, JSON.stringify({ format: 1, orders, seen }), { flush: true });
       await rename(`${path}.new`, path);

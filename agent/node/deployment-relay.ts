@@ -4,17 +4,18 @@
  * their own.
  */
 import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import { messageOf, oneLine } from "../../base/index.ts";
 import { areUnchanged } from "../../linux/host-checks/index.ts";
+import { openJsonFile } from "../../linux/json-file.ts";
+import { openDrafts } from "../../migrations/index.ts";
 import { type AgentState, describeDeployed } from "../core/agent/index.ts";
 import {
   type BackendOrder,
   DEPLOY_SOCKET,
   DRAFTS_FOLDER,
-  type Drafts,
   type FromDeployer,
   noteDrafts,
   OPEN_CERTIFICATES,
@@ -118,9 +119,13 @@ export class DeploymentRelay {
 
   /** The edits that deployments have stopped on this host, for the status. */
   listNotes(resource: string): readonly ResourceNote[] {
-    const path = join(this.#folder, DRAFTS_FOLDER, resource);
-    if (!existsSync(path)) return [];
-    const drafts: Drafts = JSON.parse(readFileSync(path, "utf8"));
+    const opened = openJsonFile(join(this.#folder, DRAFTS_FOLDER, resource), openDrafts);
+    if (opened === null) return [];
+    if (opened.kind !== "opened") {
+      this.#complain(opened.problem);
+      return [];
+    }
+    const drafts = opened.value;
     const stamps = new Map(Object.entries(drafts.refused?.stamps ?? {}));
     return noteDrafts(resource, drafts, areUnchanged(stamps));
   }

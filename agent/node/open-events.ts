@@ -241,6 +241,7 @@ const WORDS: Readonly<Record<Exclude<EventName, EventCode>, string>> = {
   rehearsalFailed: "the rehearsal of a takeover failed",
   restartFailed: "lb-agent could not restart itself",
   routesUnkept: "routes from a virtual address were not restored",
+  storeRefused: "a file of a newer release is not used",
   unmanagedUnsaved: "the list of unmanaged resources was not saved",
   watchRefused: "a resource is not fully watched",
 };

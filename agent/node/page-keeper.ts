@@ -3,15 +3,14 @@
  * cause a warning. A pair without such a warning gets no request from here.
  */
 import { join } from "node:path";
-import { parseJson } from "../../base/index.ts";
-import { readText } from "../../linux/host-checks/index.ts";
+import { openJsonFile } from "../../linux/json-file.ts";
+import { openDifferingPages } from "../../migrations/index.ts";
 import { askDeployer } from "../../proto/ask-deployer.ts";
 import { type AgentState, compareNodes } from "../core/agent/index.ts";
 import {
   compareRequest,
   DEPLOY_SOCKET,
   DIFFERING_PAGES,
-  type PageRecords,
   REVISIONS_FOLDER,
 } from "../core/deployment/index.ts";
 import type { DifferingPage } from "../core/model/index.ts";
@@ -36,10 +35,10 @@ export class PageKeeper {
 
   /** Call it in each inspection of a server: it also starts the comparison that is due. */
   listPages(resource: string): readonly DifferingPage[] {
-    const text = readText(join(this.#ports.stateFolder, REVISIONS_FOLDER, DIFFERING_PAGES));
-    // The next comparison makes a damaged record again.
-    const records: Partial<PageRecords> = text === "" ? {} : Object(parseJson(text));
-    const pages = records.servers?.[resource]?.pages ?? [];
+    const path = join(this.#ports.stateFolder, REVISIONS_FOLDER, DIFFERING_PAGES);
+    // The next comparison makes a damaged record again, and reports a newer one.
+    const opened = openJsonFile(path, openDifferingPages);
+    const pages = opened?.kind === "opened" ? (opened.value[resource]?.pages ?? []) : [];
     if (pages.length > 0 && this.#isWarned(resource)) this.#compareIfDue(resource);
     else this.#turns.delete(resource);
     return pages.map(({ found }) => found);

@@ -4,7 +4,7 @@
  * missed. On a host without such duties it costs two `stat` calls in each inspection.
  */
 import { join } from "node:path";
-import { isObject, messageOf, parseJson, shellWord } from "../../base/index.ts";
+import { messageOf, shellWord } from "../../base/index.ts";
 import {
   checkRenewals,
   findCertbot,
@@ -17,7 +17,9 @@ import {
   readLineage,
 } from "../../linux/certbot/index.ts";
 import { runCommand } from "../../linux/child-process.ts";
-import { readText, stampFile } from "../../linux/host-checks/index.ts";
+import { stampFile } from "../../linux/host-checks/index.ts";
+import { openJsonFile } from "../../linux/json-file.ts";
+import { openCertificateDuties } from "../../migrations/index.ts";
 import { askDeployer } from "../../proto/ask-deployer.ts";
 import { type AgentState, describeDeployed } from "../core/agent/index.ts";
 import {
@@ -187,10 +189,13 @@ export class RenewalKeeper {
     const path = join(this.#ports.stateFolder, REVISIONS_FOLDER, CERTIFICATE_DUTIES);
     const stamp = stampFile(path);
     if (stamp !== this.#stored.stamp) {
-      const read = stamp === null ? {} : parseJson(readText(path));
-      this.#stored = { stamp, duties: { ...NO_DUTIES, ...Object(read) } };
-      const fix = `rm ${shellWord(path)} && lbctl certificate deploy`;
-      this.#damage = isObject(read) ? [] : [{ text: `${path} is damaged`, fix }];
+      const opened = openJsonFile(path, openCertificateDuties);
+      // Without duties no renewal is paused, so the certificates do not expire.
+      this.#stored = { stamp, duties: opened?.kind === "opened" ? opened.value : NO_DUTIES };
+      const fix =
+        opened?.kind === "damaged" ? `rm ${shellWord(path)} && lbctl certificate deploy` : "";
+      this.#damage =
+        opened === null || opened.kind === "opened" ? [] : [{ text: opened.problem, fix }];
       this.#failures.exchange = "";
     }
     const { adopted, owed, isUnfinished, troubles } = this.#stored.duties;

@@ -370,7 +370,7 @@ suite("a file that is no whole recording", () => {
       `${sealLine({ ...opened, format: 2 })}${lines.slice(1).join("\n")}\n`,
     );
     assert.ok(result.kind === "damaged");
-    assert.equal(result.problem, "format 2, this release reads 1");
+    assert.match(result.problem, /has format 2, and this release reads up to format 1; replay it/);
   });
 });
 

@@ -1,6 +1,6 @@
 /** Repeats the steps of a recording and compares what is decided. */
 
-import { messageOf } from "../../base/index.ts";
+import { messageOf, refuseNewerFormat } from "../../base/index.ts";
 import { type AgentState, initialAgent, stepAgent } from "../core/agent/index.ts";
 import { type AgentEvent, RELEASE } from "../core/model/index.ts";
 import { GraphReader } from "../wire/index.ts";
@@ -109,7 +109,9 @@ class Replay {
 
   #begin(line: HeadLine): null {
     if (line.format !== RECORDING_FORMAT) {
-      throw new TypeError(`format ${line.format}, this release reads ${RECORDING_FORMAT}`);
+      const cure = "replay it with the release that wrote it";
+      const newer = refuseNewerFormat("the recording", line.format, RECORDING_FORMAT, cure);
+      throw new TypeError(newer ?? "not a recording of lb-agent");
     }
     this.#head = line;
     return null;

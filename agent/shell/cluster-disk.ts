@@ -10,8 +10,15 @@ import {
 } from "node:fs";
 import { type FileHandle, link, open, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { asObject, codeOf, messageOf } from "../../base/index.ts";
+import { codeOf, messageOf } from "../../base/index.ts";
 import { readText, statOf } from "../../linux/host-checks/read-files.ts";
+import { openJsonFile } from "../../linux/json-file.ts";
+import {
+  openLeftOnPeer,
+  openPromises,
+  openRingNumber,
+  openWitnessAddresses,
+} from "../../migrations/index.ts";
 import {
   type CibNotes,
   NO_NOTES,
@@ -46,6 +53,8 @@ const PROMISES_FILE = "witness-promises.json";
 const PROMISES_KIND = "lb-cluster-witness-promises";
 const LEFT_FILE = "left-on-peer.json";
 const LEFT_KIND = "lb-cluster-left-on-peer";
+/** The cache of `etcd/address-book.ts`. */
+export const WITNESS_ADDRESSES_FILE = "witness-addresses.json";
 const FOLDER_MODE = 0o750;
 const LABEL_MAX_CHARACTERS = 64;
 /** Copies of one version and label with different contents. */
@@ -99,6 +108,8 @@ export class ClusterDisk implements Disk {
   readonly #ringSeqAtStart: RingSeqOnDisk;
   readonly #folder: string;
   readonly #log: WriteLog;
+  /** The lines that refuse files with a newer format, by file name. */
+  readonly #refusals: ReadonlyMap<string, string>;
   /** The content of the ring's file. */
   #rings: { readonly seq: number; readonly leftRing?: number };
   readonly #writes = new WriteQueue(({ what }, error) => this.#explain(what, error));
@@ -116,6 +127,9 @@ export class ClusterDisk implements Disk {
   constructor({ folder, log }: DiskPorts) {
     this.#folder = folder;
     this.#log = log;
+    this.#refusals = findNewerFiles(folder);
+    for (const problem of this.#refusals.values())
+      log({ level: "warning", event: "storeRefused", fields: { problem } });
     this.#cibAtStart = readCibFiles(folder);
     this.#notesAtStart = readNotes(folder, this.#cibAtStart);
     this.#isCurrentGood = this.#cibAtStart.kind === "found";
@@ -151,8 +165,8 @@ export class ClusterDisk implements Disk {
     try {
       const text = readFileSync(join(this.#folder, PROMISES_FILE), "utf8");
       const opened = openRecord(PROMISES_KIND, text);
-      const { isGiven, isHeld } = asObject(opened.kind === "good" ? opened.content : {});
-      return { isGiven: isGiven !== false, isHeld: isHeld === true };
+      const read = openPromises(PROMISES_FILE, opened.kind === "good" ? opened.content : null);
+      return read.kind === "opened" ? read.value : { isGiven: true, isHeld: false };
     } catch (error) {
       return { isGiven: codeOf(error) !== "ENOENT", isHeld: false };
     }
@@ -168,27 +182,23 @@ export class ClusterDisk implements Disk {
       if (existsSync(path)) await unlink(path);
       await syncFolder(this.#folder);
     };
-    this.#writes.add({ what: PROMISES_FILE, write, afterFailure: "drop" }, done);
+    this.#writeUnlessRefused({ what: PROMISES_FILE, write, afterFailure: "drop" }, done);
   }
 
   /** Null: none is stored. An unreadable file may have named anything. */
   readPeerMark(): PeerExemptions | null {
     const path = join(this.#folder, LEFT_FILE);
     if (!existsSync(path)) return null;
-    const list = readOptional(path, LEFT_KIND);
-    if (!Array.isArray(list)) {
-      const problem = `${path} is damaged: resources count as held by the peer until it is back`;
+    const opened = openLeftOnPeer(path, readOptional(path, LEFT_KIND));
+    if (opened.kind === "opened") return opened.value;
+    if (!this.#refusals.has(LEFT_FILE)) {
+      const problem = `${opened.problem}: resources count as held by the peer until it is back`;
       this.#log({ level: "error", event: "diskFailed", fields: { problem } });
-      return { ids: [], fencing: "off", isDamaged: true };
     }
-    const { fencing } = asObject(list.at(-1));
-    return {
-      ids: list.filter((one) => typeof one === "string"),
-      fencing: fencing === "backed" || fencing === "alone" ? fencing : "off",
-    };
+    return { ids: [], fencing: "off", isDamaged: true };
   }
 
-  /** Release 0.5.0 reads the file as a list of ids, and ignores an entry that names no resource. */
+  /** The file is a list of ids. Its last entry may be about fencing instead. */
   writePeerMark({ ids, fencing }: PeerExemptions, done: (problem: string | null) => void): void {
     const list = fencing === "off" ? ids : [...ids, { fencing }];
     this.#writeList({ file: LEFT_FILE, kind: LEFT_KIND }, list, done);
@@ -221,7 +231,7 @@ export class ClusterDisk implements Disk {
       await unlink(path).catch(ignoreMissing);
       await syncFolder(this.#folder);
     };
-    this.#writes.add({ what: file, write, afterFailure: "latest" }, done);
+    this.#writeUnlessRefused({ what: file, write, afterFailure: "latest" }, done);
   }
 
   setAside({ cib, lost }: LostCib, label: string, done: (problem: string | null) => void): void {
@@ -283,18 +293,25 @@ export class ClusterDisk implements Disk {
   writeRingSeq(seq: number, done: (problem: string | null) => void): void {
     // The stored number never goes down.
     const write = async () => (seq > this.#rings.seq ? this.#writeRings({ seq }) : undefined);
-    this.#writes.add({ what: RING_FILE, write, afterFailure: "latest" }, done);
+    this.#writeUnlessRefused({ what: RING_FILE, write, afterFailure: "latest" }, done);
   }
 
   writeLeftRing(leftRing: number, done: (problem: string | null) => void): void {
     const write = () => this.#writeRings({ seq: Math.max(this.#rings.seq, leftRing), leftRing });
-    this.#writes.add({ what: RING_FILE, write, afterFailure: "drop" }, done);
+    this.#writeUnlessRefused({ what: RING_FILE, write, afterFailure: "drop" }, done);
   }
 
   async #writeRings(changed: { readonly seq: number; readonly leftRing?: number }): Promise<void> {
     const rings = { ...this.#rings, ...changed };
     await replaceFile(join(this.#folder, RING_FILE), sealRecord(RING_KIND, rings));
     this.#rings = rings;
+  }
+
+  /** A write to a file with a newer format fails as on a read-only disk, and is not retried. */
+  #writeUnlessRefused(write: Write, done: (problem: string | null) => void): void {
+    const refusal = this.#refusals.get(write.what);
+    if (refusal === undefined) this.#writes.add(write, done);
+    else setImmediate(() => done(refusal));
   }
 
   /** Resolves when all writes asked for have ended; later ones are refused. */
@@ -332,6 +349,18 @@ export class ClusterDisk implements Disk {
     await unlink(newest).catch(ignoreMissing);
     await link(path(CIB_FILE), newest);
   }
+}
+
+/** The agent starts without these files. Each counts as unreadable, to be on the safe side. */
+function findNewerFiles(folder: string): ReadonlyMap<string, string> {
+  const found = new Map<string, string>();
+  for (const name of [RING_FILE, PROMISES_FILE, LEFT_FILE, UNSHARED_FILE]) {
+    const refusal = refuseNewerRecord(join(folder, name), readText(join(folder, name)));
+    if (refusal !== null) found.set(name, refusal);
+  }
+  const addresses = openJsonFile(join(folder, WITNESS_ADDRESSES_FILE), openWitnessAddresses);
+  if (addresses?.kind === "newer") found.set(WITNESS_ADDRESSES_FILE, addresses.problem);
+  return found;
 }
 
 function ignoreMissing(error: unknown): void {
@@ -373,10 +402,8 @@ function readRingSeq(folder: string): RingSeqOnDisk {
   }
   const opened = openRecord(RING_KIND, text);
   if (opened.kind === "bad") return { kind: "damaged", problem: `${RING_FILE}: ${opened.problem}` };
-  const { seq, leftRing } = asObject(opened.content);
-  if (typeof seq === "number" && Number.isSafeInteger(seq)) {
-    return { kind: "found", seq, ...(typeof leftRing === "number" && { leftRing }) };
-  }
+  const read = openRingNumber(RING_FILE, opened.content);
+  if (read.kind === "opened") return { kind: "found", ...read.value };
   return { kind: "damaged", problem: `${RING_FILE}: not a whole number` };
 }
 

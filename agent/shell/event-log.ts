@@ -311,6 +311,7 @@ export type ShellEventName =
   | "rehearsalFailed"
   | "restartFailed"
   | "routesUnkept"
+  | "storeRefused"
   | "unitBack"
   | "unitStops"
   | "unmanagedUnsaved"

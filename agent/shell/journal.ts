@@ -6,6 +6,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { asObject, codeOf, messageOf, parseJson, shownCommands } from "../../base/index.ts";
+import { openEvent, requireWritable } from "../../migrations/index.ts";
 import {
   type ApiReply,
   type ApiRequest,
@@ -285,6 +286,8 @@ const FILE_NAME = /^events-(\d{1,16})\.jsonl(\.gz)?$/;
 const LINES_AT_ONCE = 200;
 /** The peer fetches new events a hundred at a time; a move of 256 addresses has fewer than this. */
 const RECENT_MAX = 1000;
+/** The lines at the end of a file that tell its format. The very last may be cut off or empty. */
+const LAST_LINES = 4;
 
 /** The largest sizes, in bytes. */
 export interface EventFileLimits {
@@ -417,6 +420,11 @@ export class EventFiles {
   async #begin(first: ClusterEvent): Promise<{ readonly path: string; readonly size: number }> {
     await mkdir(this.#folder, { recursive: true, mode: FOLDER_MODE });
     const last = (await this.#list()).at(-1);
+    if (last !== undefined) {
+      // The numbers of a newer release's events are not known, so none can follow them.
+      for (const line of (await readLines(last)).slice(-LAST_LINES))
+        requireWritable(openEvent(last.path, parseJson(line)));
+    }
     if (last !== undefined && !last.isPacked) {
       const { size } = await stat(last.path);
       if (size < this.#limits.oneMax) {

@@ -59,6 +59,7 @@ const EVENTS: Readonly<Record<ShellEventName, Reported | null>> = {
   rehearsalFailed: { what: "the dry run of a takeover failed" },
   restartFailed: { what: "lb-agent could not restart itself" },
   routesUnkept: { what: "routes from a virtual address could not be restored" },
+  storeRefused: { what: "lb-agent has started without a file", until: "agentFailed" },
   unitBack: null,
   unitStops: null,
   unmanagedUnsaved: { what: "the list of unmanaged resources was not saved for the next agent" },

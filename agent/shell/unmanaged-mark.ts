@@ -4,20 +4,26 @@
  */
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isSameContent, messageOf, parseJson } from "../../base/index.ts";
-import { readRunFile } from "../../proto/guard-files.ts";
+import { isSameContent, messageOf } from "../../base/index.ts";
+import { openJsonFile, setAsideIfNewer } from "../../linux/json-file.ts";
+import { openUnmanaged } from "../../migrations/index.ts";
 import type { ResourceId } from "../core/model/index.ts";
 import type { WriteLog } from "./event-log.ts";
 
 const FILE = "unmanaged.json";
+/** A plain list, which does not name its format. */
+const FORMAT = 1;
 const RETRY_MS = 10_000;
 
 type Unmanaged = readonly ResourceId[] | null;
 
 /** The list that the previous agent has left; null: none. */
-export function readUnmanagedMark(runFolder: string): Unmanaged {
-  const found = parseJson(readRunFile(runFolder, FILE));
-  return Array.isArray(found) && found.every((id) => typeof id === "string") ? found : null;
+export function readUnmanagedMark(runFolder: string, log?: WriteLog): Unmanaged {
+  const path = join(runFolder, FILE);
+  const problem = setAsideIfNewer(path, FORMAT);
+  if (problem !== null) log?.({ level: "warning", event: "unmanagedUnsaved", fields: { problem } });
+  const opened = openJsonFile(path, openUnmanaged);
+  return opened?.kind === "opened" ? opened.value : null;
 }
 
 /** Returns a function to call after each turn of the core. It writes a list that has changed. */

@@ -135,8 +135,6 @@ function askDeployer({ run }: Paths, request: DeployRequest): Promise<SiteCompar
     const news: DeployNews = JSON.parse(line);
     if (news.kind === "compared") return news;
     if (news.kind !== "stopped") return silent;
-    // That release may deploy, and only lack this comparison.
-    if (news.stop.code === "peerOlder") return `${news.stop.node} runs an older release.`;
     return renderCause(news.stop, request.resource);
   });
   return Promise.race([answer, once(socket, "close").then(() => silent)])

@@ -11,11 +11,11 @@ import { randomUUID } from "node:crypto";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { REVISIONS_FOLDER, type RevisionList } from "../../agent/core/deployment/index.ts";
 import type { Cib, ClusterStatus } from "../../agent/core/model/index.ts";
 import { isClusterName } from "../../agent/wire/index.ts";
 import { digestText, JOIN_HOLD, oneLine } from "../../base/index.ts";
 import { readText, statOf } from "../../linux/host-checks/index.ts";
+import { readStoredList } from "../../site/inventory/index.ts";
 import { CtlError, failed, orError } from "../ctl-error.ts";
 import { hasSystemd, isUnitActive } from "../host/agent-process.ts";
 import {
@@ -242,8 +242,7 @@ async function serveMember(session: Session, status: ClusterStatus): Promise<boo
 function hasDeployedSince(paths: Paths, cib: Cib): boolean {
   const failedAtMs = statOf(join(paths.run, `${JOB}.problem`))?.mtimeMs ?? Number.POSITIVE_INFINITY;
   return listServers(cib).every(({ id }) => {
-    const stored = readText(join(paths.lib, REVISIONS_FOLDER, "lists", id));
-    const list: RevisionList | null = stored === "" ? null : JSON.parse(stored);
+    const list = readStoredList(paths.lib, id);
     return list?.revisions.some((one) => one.state === "deployed" && one.atWallMs > failedAtMs);
   });
 }

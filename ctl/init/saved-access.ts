@@ -8,7 +8,7 @@ import { type Model, planLikeModel } from "./client-ports.ts";
 import { readEntrance } from "./read-access.ts";
 import { listAddresses } from "./read-pair.ts";
 
-/** `saved` is the member `access` of a backup, which releases up to 0.9.0 do not write. */
+/** `saved` is the member `access` of a backup; null: it has none. */
 export function toModel(saved: unknown): Model {
   const access = hasShape(SITE_ACCESS, saved) ? saved : undefined;
   return { name: "the saved host", access, mayOpen: true };

@@ -161,7 +161,6 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
     "Try again after it.",
   ],
   peerAway: ({ node }) => [`${node} is offline, and a deployment needs both hosts.`],
-  peerOlder: ({ node }) => [`${node} runs a release without deployments.`, "Upgrade it first."],
   changed: ({ node }) => [`The files on ${node} have changed meanwhile.`, "Run the command again."],
   diskFull: ({ node, subject }) => [`A disk of ${node} is full${subject && `, at "${subject}"`}.`],
   failed: ({ node, subject }) => [`On ${node}: ${subject}.`],

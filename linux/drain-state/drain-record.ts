@@ -6,11 +6,11 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { asObject, type PoolState, parseJson, rememberByText } from "../../base/index.ts";
+import { asObject, isObject, type PoolState, parseJson, rememberByText } from "../../base/index.ts";
 import type { AddressEntry, Parked, RunningDrain } from "../drain-port.ts";
 import { readText } from "../host-checks/read-files.ts";
 
-const FORMAT = 2;
+export const DRAIN_FORMAT = 2;
 
 /** Something in the kernel, with all that is needed to remove it. */
 export type KernelObject =
@@ -56,10 +56,15 @@ export const EMPTY_RECORD: DrainRecord = {
   reservedText: null,
 };
 
-/** Null if there is none in this format. */
+/** Null if there is none in this format, or one of its members has another type. */
 export function readDrainRecord(path: string): DrainRecord | null {
   const { format, ...stored } = asObject(parseJson(readText(path)));
-  return format === FORMAT ? { ...EMPTY_RECORD, ...stored } : null;
+  const record = { ...EMPTY_RECORD, ...stored };
+  const { addresses, pools, installed, borrowed, peerIps, peerPorts, reserved } = record;
+  const isWhole =
+    [addresses, pools, installed, borrowed].every(isObject) &&
+    [peerIps, peerPorts, reserved].every(Array.isArray);
+  return format === DRAIN_FORMAT && isWhole ? record : null;
 }
 
 /** A record with nothing to undo has no file. May throw. */
@@ -70,7 +75,9 @@ export function writeDrainRecord(path: string, record: DrainRecord): void {
     return;
   }
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(`${path}.new`, JSON.stringify({ format: FORMAT, ...record }), { mode: 0o644 });
+  writeFileSync(`${path}.new`, JSON.stringify({ format: DRAIN_FORMAT, ...record }), {
+    mode: 0o644,
+  });
   renameSync(`${path}.new`, path);
 }
 

@@ -3,7 +3,14 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { DRAIN_RECORD_FILE, messageOf } from "../../base/index.ts";
 import type { AddressEntry } from "../drain-port.ts";
-import { type DrainRecord, digestOf, readDrainRecord, writeDrainRecord } from "./drain-record.ts";
+import { setAsideIfNewer } from "../json-file.ts";
+import {
+  DRAIN_FORMAT,
+  type DrainRecord,
+  digestOf,
+  readDrainRecord,
+  writeDrainRecord,
+} from "./drain-record.ts";
 import { readOlderFiles } from "./older-files.ts";
 
 /** The only writer of one record. A change reaches the kernel by `reconcile`. */
@@ -18,6 +25,8 @@ export class DrainStore {
   constructor(runFolder: string, warn: (problem: string) => void, resource?: string) {
     this.#path = join(runFolder, resource ? `drain-${digestOf(resource)}.json` : DRAIN_RECORD_FILE);
     this.#warn = warn;
+    const refusal = setAsideIfNewer(this.#path, DRAIN_FORMAT);
+    if (refusal !== null) warn(refusal);
     const stored = readDrainRecord(this.#path);
     const older = readOlderFiles(runFolder, resource);
     this.#record = stored ?? older.record;

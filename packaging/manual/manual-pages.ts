@@ -6,12 +6,12 @@ const TOP_FILES = ["README.md", "CHANGELOG.md", "SECURITY.md", "CONTRIBUTING.md"
 /** Every file of these folders belongs to the manual. */
 const WHOLE_FOLDERS = ["docs", "examples"];
 /** These have pages beside the code. */
-const CODE_FOLDERS = ["resource-agents", "agent", "linux"];
+const CODE_FOLDERS = ["resource-agents", "agent", "linux", "migrations"];
 const FOR_DEVELOPERS = [
   /^CONTRIBUTING\.md$/,
   /^docs\/(?:architecture\.md$|develop\/)/,
   /^resource-agents\/(?:README\.md$|server-process\/)/,
-  /^(?:agent|linux)\//,
+  /^(?:agent|linux|migrations)\//,
 ];
 
 /** Pages, their pictures and the files of the examples, for operators and for developers. */

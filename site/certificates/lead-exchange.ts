@@ -146,7 +146,7 @@ function describeOutcome(
   { hasPeer }: Parties,
   { cause }: Exchange,
   plan: ExchangePlan,
-): Omit<Settling, "digests" | "troubles"> {
+): Omit<Settling, "digests" | "troubles" | "deletions" | "doubts"> {
   const { moves, choices, adopted, settings, copiesSettings } = plan;
   const deployed = moves.filter(
     ({ kind, here }) =>

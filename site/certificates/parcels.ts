@@ -9,6 +9,7 @@ import {
 import { isWithin } from "../../base/index.ts";
 import { RENEWAL_FOLDER, withoutPause } from "../../linux/certbot/index.ts";
 import { statOf } from "../../linux/host-checks/index.ts";
+import { openCertificateParcel } from "../../migrations/index.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import { checkPutting, putFiles } from "../files/put-files.ts";
 import { readBytes } from "../files/read-entry.ts";
@@ -80,19 +81,19 @@ export function installParcel(
   if (barred !== undefined) throw new Stopped("notAllowed", barred);
   checkPutting({ scope: parcel.scope, files }, scanFiles(parcel.scope, paths).files);
   changeDuties(store, { isUnfinished: true });
-  store.writeNamed(OPEN_CERTIFICATES, parcel);
+  store.writeNamed(OPEN_CERTIFICATES, openCertificateParcel, parcel);
   finishInstalling(store);
 }
 
 /** Completes an installation, also one that a crash has interrupted. */
 export function finishInstalling(store: RevisionStore): void {
-  const parcel = store.readNamed<Parcel>(OPEN_CERTIFICATES);
+  const parcel = store.readNamed(OPEN_CERTIFICATES, openCertificateParcel);
   if (parcel === null) return;
   const keptFolder = store.keptFolder("certificates", 0);
   try {
     putFiles(store, { ...parcel, files: store.readFiles(parcel.files), known: [], keptFolder });
   } finally {
-    store.writeNamed(OPEN_CERTIFICATES, null);
+    store.writeNamed(OPEN_CERTIFICATES, openCertificateParcel, null);
   }
 }
 

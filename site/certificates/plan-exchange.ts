@@ -78,13 +78,13 @@ function listDeleted(host: CertificateSurvey | null): readonly string[] {
   return Object.entries(host?.lineages ?? {}).flatMap(([name, one]) => (one.isDeleted ? name : []));
 }
 
-/** A deletion waits for a peer that is away or of release 0.5.0. An adopted lineage is restored. */
+/** A deletion waits for a peer that is away. An adopted lineage is restored. */
 function planDeletions(
   host: CertificateSurvey | null,
   peer: CertificateSurvey | null,
   adopted: readonly string[],
 ) {
-  if (host?.lineages === undefined || peer?.lineages === undefined) return {};
+  if (host === null || peer === null) return {};
   const fates = Object.entries(decideDeletions(host.lineages, peer.lineages));
   return Object.fromEntries(fates.filter(([name]) => !adopted.includes(name)));
 }

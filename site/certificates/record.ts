@@ -6,6 +6,7 @@ import {
   NO_DUTIES,
 } from "../../agent/core/deployment/index.ts";
 import type { CertificateChoice } from "../../base/index.ts";
+import { openCertificateDuties, openCertificates } from "../../migrations/index.ts";
 import type { SitePath } from "../../resource-agents/server-process/site-path.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import type { NamedCertificate } from "../plan/fit-certificate.ts";
@@ -22,7 +23,7 @@ export interface CertificateRecord {
   readonly paths: Readonly<Record<string, readonly SitePath[]>>;
   /** The bundles that were deployed here, and that a server has yet to load. */
   readonly unloaded: readonly string[];
-  /** The last certificate of each lineage that both hosts have had. Absent in release 0.5.0. */
+  /** The last certificate of each lineage that both hosts have had. */
   readonly lineages: Readonly<Record<string, string>>;
   /** The lineages that this host has renewed itself since their adoption. */
   readonly issued: readonly string[];
@@ -30,14 +31,17 @@ export interface CertificateRecord {
   readonly notices: Readonly<Record<string, { readonly text: string; readonly digest: string }>>;
 }
 
+const NO_RECORD: CertificateRecord = {
+  ...{ choices: [], deployed: {}, settings: {}, paths: {}, unloaded: [] },
+  ...{ lineages: {}, issued: [], notices: {} },
+};
+
 export function readRecord(store: RevisionStore): CertificateRecord {
-  const empty = { choices: [], deployed: {}, settings: {}, paths: {}, unloaded: [] };
-  const newer = { lineages: {}, issued: [], notices: {} };
-  return { ...empty, ...newer, ...store.readNamed<CertificateRecord>(RECORD) };
+  return store.readNamed(RECORD, openCertificates) ?? NO_RECORD;
 }
 
 export function changeRecord(store: RevisionStore, change: Partial<CertificateRecord>): void {
-  store.writeNamed(RECORD, { format: 1, ...readRecord(store), ...change });
+  store.writeNamed(RECORD, openCertificates, { format: 1, ...readRecord(store), ...change });
 }
 
 /** The operators' decisions for older certificates. */
@@ -46,9 +50,10 @@ export function readChoices(store: RevisionStore): readonly CertificateChoice[] 
 }
 
 export function readDuties(store: RevisionStore): CertificateDuties {
-  return store.readNamed<CertificateDuties>(CERTIFICATE_DUTIES) ?? NO_DUTIES;
+  return store.readNamed(CERTIFICATE_DUTIES, openCertificateDuties) ?? NO_DUTIES;
 }
 
 export function changeDuties(store: RevisionStore, change: Partial<CertificateDuties>): void {
-  store.writeNamed(CERTIFICATE_DUTIES, { format: 1, ...readDuties(store), ...change });
+  const duties = { format: 1, ...readDuties(store), ...change };
+  store.writeNamed(CERTIFICATE_DUTIES, openCertificateDuties, duties);
 }

@@ -64,7 +64,7 @@ export class CertificateService {
     }
   }
 
-  /** Does a step for the peer. A failure is a value, so only an older release rejects the call. */
+  /** Does a step for the peer. A failure is part of the answer. */
   answer(call: StepCall): Promise<Answer<unknown>> {
     return this.#run(call).then(
       (value) => ({ value }),
@@ -141,12 +141,7 @@ export class CertificateService {
       const isCaller = at === node && (cause === "command" || cause === "renewal");
       const call = { ...input, resources, step, isCaller };
       if (at === node) return this.#run<typeof step>(call);
-      const asked = link
-        .call<Answer<Steps[typeof step][1]>>({ kind: "certificates", call })
-        .catch((error: unknown) => {
-          const isUnknown = toStop(error, peer).code === "failed";
-          throw isUnknown ? new Stopped("peerOlder", "", { node: peer }) : error;
-        });
+      const asked = link.call<Answer<Steps[typeof step][1]>>({ kind: "certificates", call });
       const answer = await withinMs(asked, PEER_STEP_MAX_MS);
       if (answer === null) throw new Stopped("failed", "no answer", { node: peer });
       if ("stop" in answer) throw new Stopped(answer.stop.code, "", answer.stop);
@@ -180,7 +175,6 @@ function explain({ code, node, subject }: DeployStop): string {
   const causes: Partial<Record<DeployStop["code"], string>> = {
     busy: `${subject} is running on ${node}; try again when it has ended`,
     changed: `the files on ${node} keep changing`,
-    peerOlder: `${node} runs an older release; upgrade it, or use "lbctl resource deploy"`,
     testFailed: `the server on ${node} refuses its files: ${subject}`,
     diskFull: `the disk of ${subject || "the state folder"} on ${node} is full`,
     noOwner: `${node} has no user or group ${subject}`,

@@ -39,13 +39,13 @@ export interface Settling {
   /** True: further hooks of certbot may follow. */
   readonly isInHook: boolean;
   readonly troubles: CertificateDuties["troubles"];
-  /** The bundles that are new. Release 0.5.0 sends none of the members from here on. */
-  readonly changed?: readonly string[];
-  readonly deletions?: Readonly<Record<string, Fate>>;
+  /** The bundles that are new. */
+  readonly changed: readonly string[];
+  readonly deletions: Readonly<Record<string, Fate>>;
   /** Warnings about bundles, by id. The status repeats them. */
-  readonly doubts?: Readonly<Record<string, string>>;
+  readonly doubts: Readonly<Record<string, string>>;
   /** True: an operator has given the command, which ends the notices of earlier exchanges. */
-  readonly isCommand?: boolean;
+  readonly isCommand: boolean;
 }
 
 /** `isCaller`: the command or certbot's hook runs on this host. */
@@ -59,9 +59,9 @@ export async function settle(
   const steady = site.bundles.filter((one) => readBundle(one).digest === call.digests[one.id]);
   const bundles = steady.filter(({ id }) => call.deployed.includes(id));
   const due = bundles.filter(({ id }) => call.loaded.includes(id) || unloaded.includes(id));
-  const changed = due.filter(({ id }) => call.changed?.includes(id) || unloaded.includes(id));
+  const changed = due.filter(({ id }) => call.changed.includes(id) || unloaded.includes(id));
   noteIssued(host, bundles);
-  const deleting = await followDeletions(host, site, call.deletions ?? {});
+  const deleting = await followDeletions(host, site, call.deletions);
   recordCertificates(host, site, call, { bundles, changed });
   recordDuties(host, site, call, bundles);
   const clusters = await Promise.all(site.servers.map((one) => host.link.describe(one.resource)));
@@ -124,7 +124,7 @@ function recordCertificates(
 
 function recordDuties(host: Host, site: LocalSite, call: Settling, bundles: readonly Bundle[]) {
   const { store } = host;
-  const { shared, deletions = {} } = call;
+  const { shared, deletions } = call;
   const [{ issued }, { adopted, brought }] = [readRecord(store), readDuties(store)];
   // A deletion on the other host does not switch this host's renewal back on.
   const waiting = Object.keys(deletions).filter((name) => deletions[name] === "waiting");
@@ -162,7 +162,7 @@ function keepNotices(
   return Object.values(notices).map(({ text }) => ({ text, fix: "", isNotice: true }));
 }
 
-function listMissed({ deletions = {} }: Settling): CertificateDuties["troubles"] {
+function listMissed({ deletions }: Settling): CertificateDuties["troubles"] {
   return Object.keys(deletions)
     .filter((name) => deletions[name] === "missed")
     .map((name) => {

@@ -2,6 +2,7 @@
 import type { CertificateChoice } from "../../base/index.ts";
 import { renewalFileOf } from "../../linux/certbot/index.ts";
 import { explainRefusedPair, readText } from "../../linux/host-checks/index.ts";
+import { withAuthority } from "../../migrations/index.ts";
 import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import { realOf } from "../files/real-paths.ts";
@@ -30,9 +31,9 @@ export interface CertificateSurvey {
   readonly choices: readonly CertificateChoice[];
   readonly paths: CertificateRecord["paths"];
   readonly sites: readonly string[];
-  /** Release 0.5.0 sends neither of these. `first`: the host whose server loads new files first. */
-  readonly lineages?: SharedLineages;
-  readonly first?: string;
+  readonly lineages: SharedLineages;
+  /** The host whose server loads new files first. */
+  readonly first: string;
 }
 
 /** `theirs` are the peer's bundles, if they are known. */
@@ -90,11 +91,10 @@ export function openDeployed(store: RevisionStore, { deployed }: CertificateReco
   return (bundle: Bundle): NamedCertificate | null => {
     const recorded = deployed[bundle.id];
     if (recorded === undefined) return nameTexts(bundle, readInForce(bundle.chain)[0] ?? {});
-    if (recorded.authority !== undefined) return recorded;
-    // Release 0.5.0 has recorded no authority, but has kept the files.
-    listVersions ??= openVersions(store);
-    const kept = listVersions(bundle).map(({ certificate }) => certificate);
-    return kept.find(({ fingerprint }) => fingerprint === recorded.fingerprint) ?? recorded;
+    return withAuthority(recorded, () => {
+      listVersions ??= openVersions(store);
+      return listVersions(bundle).map(({ certificate }) => certificate);
+    });
   };
 }
 

@@ -6,6 +6,7 @@ import { byPath, type FileEntry, sortEntries } from "../../agent/core/deployment
 import { groupBy } from "../../base/index.ts";
 import { listVersions } from "../../linux/certbot/index.ts";
 import { listFolder, readText } from "../../linux/host-checks/index.ts";
+import { openCertificateHistory } from "../../migrations/index.ts";
 import { readBytes } from "../files/read-entry.ts";
 import { realOf } from "../files/real-paths.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
@@ -34,20 +35,20 @@ export function keepVersions(
   bundles: readonly Bundle[],
   read: (path: string) => string | null = readOwn,
 ): void {
-  const history = { ...store.readNamed<History>(HISTORY) };
+  const history = { ...readHistory(store) };
   for (const { id, files } of bundles.filter((one): boolean => !isLineage(one))) {
     if (files.some((path) => read(path) === null)) continue;
     const texts = Object.fromEntries(files.map((path) => [path, read(path) ?? ""]));
     const others = (history[id] ?? []).filter((one) => !isDeepStrictEqual(one, texts));
     history[id] = [texts, ...others].slice(0, KEPT_MAX);
   }
-  store.writeNamed(HISTORY, history);
+  store.writeNamed(HISTORY, openCertificateHistory, history);
 }
 
 /** The last texts of a bundle that differ from the present ones. */
 export function findFormerTexts(store: RevisionStore, bundle: Bundle): Texts | undefined {
   return [
-    ...(store.readNamed<History>(HISTORY)?.[bundle.id] ?? []),
+    ...(readHistory(store)[bundle.id] ?? []),
     ...readArchive(bundle),
     ...openRevisions(store, "inForce")(bundle.files),
   ].find((texts) => Object.entries(texts).some(([path, text]) => text !== readText(path)));
@@ -70,14 +71,15 @@ export function sweepVersions(store: RevisionStore, nowMs = Date.now()): void {
     const old = some.filter(({ atMs }, at) => at >= KEPT_MAX - 1 || nowMs - atMs > COPIES_KEPT_MS);
     for (const { path } of old) rmSync(path);
   }
-  const history = Object.entries(store.readNamed<History>(HISTORY) ?? {});
+  const history = Object.entries(readHistory(store));
   const present = history.filter(([id]) => existsSync(id));
-  if (present.length < history.length) store.writeNamed(HISTORY, Object.fromEntries(present));
+  if (present.length < history.length)
+    store.writeNamed(HISTORY, openCertificateHistory, Object.fromEntries(present));
 }
 
 /** Returns a function that lists the known versions of a bundle, the latest first. */
 export function openVersions(store: RevisionStore): (bundle: Bundle) => readonly Version[] {
-  const history = store.readNamed<History>(HISTORY) ?? {};
+  const history = readHistory(store);
   const readRevisions = openRevisions(store, "deployed");
   return (bundle) => {
     const all = [
@@ -157,6 +159,10 @@ export function packSetBack(store: RevisionStore, bundle: Bundle): Parcel | null
   const versions = readArchive(bundle);
   const texts = versions.find((one) => one[certificateFile] === present);
   return texts === undefined || texts === versions[0] ? null : packVersion(store, bundle, texts);
+}
+
+function readHistory(store: RevisionStore): History {
+  return store.readNamed(HISTORY, openCertificateHistory) ?? {};
 }
 
 function readArchive(bundle: Bundle): readonly Texts[] {

@@ -77,7 +77,7 @@ export function listGaps(source: SiteSource, saved: Holdings): readonly BackupGa
 
 /**
  * The ACLs of the saved paths and of the folders above them. `gaps` names the outermost of these
- * paths, for a restore that cannot set them, as those of releases up to 0.7.0.
+ * paths, for a restore that cannot set them.
  */
 export function listAcls({ revision, content }: Holdings) {
   const saved = [...(revision?.files ?? []), ...content].filter(({ kind }) => kind !== "link");

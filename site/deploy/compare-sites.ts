@@ -86,7 +86,7 @@ export async function compareSites(
   const surveyed = compares === "ownPages" ? null : await surveySides(host, order);
   const sides = surveyed?.sides ?? (await outlineSides(host, resource));
   const [first, second] = sides;
-  const masked = [...addresses, ...sides.flatMap((one) => one.identity ?? [one.node])];
+  const masked = [...addresses, ...sides.flatMap((one) => one.identity)];
   const changes = [
     ...(surveyed?.agreed ? await listContentChanges(host, resource, surveyed.agreed) : []),
     ...(surveyed ? await listFileChanges(host, surveyed.sides, masked) : []),
@@ -157,9 +157,8 @@ async function listDated<Page extends { source: string | undefined; difference: 
   });
   if (own.length === 0) return [];
   const files = own.map(({ path }) => ({ path }));
-  // Release 0.6.0 refuses this call, and the pages then count as different.
-  const other = await ask(host, host.peer, { kind: "undated", files }).catch(() => null);
-  return own.flatMap(({ page, undated }, at) => (other?.[at] === undated ? page : []));
+  const other = await ask(host, host.peer, { kind: "undated", files });
+  return own.flatMap(({ page, undated }, at) => (other[at] === undated ? page : []));
 }
 
 function nameOf({ ip, node }: Place): string {
@@ -186,7 +185,7 @@ async function compareSafely(
 ) {
   const [first, second] = sides;
   const configs = sides.map(({ served }) => served);
-  const evidence = { configs, requests: toRequests(given.paths), used: first.used ?? [] };
+  const evidence = { configs, requests: toRequests(given.paths), used: first.used };
   const allowed = given.pages.filter((page) => mayRequest(evidence, page, "none"));
   const compared = await comparePages(request, sides, allowed);
   const doubtful = given.triesOnStandby ? given.pages.filter((one) => !allowed.includes(one)) : [];
@@ -223,14 +222,7 @@ async function compareAgain(host: Host, resource: string, onRecorded: () => Prom
 /** Replaces the record, whichever host has it. True if that has changed anything. */
 async function record(host: Host, resource: string, next: RecordedPages): Promise<boolean> {
   const isChanged = writePages(host.store, resource, next);
-  const forgotten = ask(host, host.peer, { kind: "forgetPages", resource });
-  // An older release does not know the call, and has no record.
-  return (await forgotten.catch(unlessStopped)) === true || isChanged;
-}
-
-function unlessStopped(error: unknown): null {
-  if (error instanceof Stopped) return null;
-  throw error;
+  return (await ask(host, host.peer, { kind: "forgetPages", resource })) || isChanged;
 }
 
 /**
@@ -282,13 +274,8 @@ async function comparePages(
 async function outlineSides(host: Host, resource: string): Promise<Sides> {
   const { node, peer } = host;
   const { peerIs, holders } = await host.link.describe(resource);
-  if (peerIs === "away") throw new Stopped("peerAway", "", { node: peer });
-  const asked = { kind: "outline", resource } as const;
-  const [own, other] = await Promise.all([
-    ask(host, node, asked),
-    peerIs === "member" ? ask(host, peer, asked).catch(unlessStopped) : null,
-  ]);
-  if (other === null) throw new Stopped("peerOlder", "", { node: peer });
+  if (peerIs !== "member") throw new Stopped("peerAway", "", { node: peer });
+  const [own, other] = await askTogether(host, node, { kind: "outline", resource });
   const sides: Sides = [
     { ...own, node },
     { ...other, node: peer },
@@ -316,11 +303,11 @@ async function surveySides(host: Host, { resource, compares }: DeployRequest) {
     return { sides };
   }
   const { peerIs, holders } = await host.link.describe(resource);
-  if (peerIs !== "member")
-    throw new Stopped(peerIs === "away" ? "peerAway" : "peerOlder", "", { node: peer });
-  const { hasLayouts } = await ask(host, peer, { kind: "list", resource });
-  const agreed = hasLayouts && (await agreeOnLayout(host, resource, holders[0] ?? node));
-  const both = { ...asked, ...(agreed && { layout: agreed.layout }) };
+  if (peerIs !== "member") throw new Stopped("peerAway", "", { node: peer });
+  // The peer refuses this call during a deployment.
+  await ask(host, peer, { kind: "list", resource });
+  const agreed = await agreeOnLayout(host, resource, holders[0] ?? node);
+  const both = { ...asked, layout: agreed.layout };
   const [ours, early] = await askTogether(host, node, both);
   const isOfUse =
     hasCovered(early, { names: ours.names, paths: [] }) &&
@@ -396,9 +383,9 @@ async function listFileChanges(
     const digests = isPage ? entries.map((one) => digestBody(readText(store, one), masked)) : [];
     if (new Set(digests).size !== 1) found.push(change);
   }
-  const lacking = (second.wanted ?? []).filter(
+  const lacking = second.wanted.filter(
     ({ name, isHere, isExcluded }) =>
-      !isHere && !isExcluded && first.wanted?.some((one) => one.name === name && one.isHere),
+      !isHere && !isExcluded && first.wanted.some((one) => one.name === name && one.isHere),
   );
   const outside = Object.keys(first.outside).filter(
     (path) => (second.outside[path] ?? first.outside[path]) !== first.outside[path],

@@ -10,6 +10,7 @@ import {
   listChanges,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
+import { listSparedPaths } from "../../migrations/index.ts";
 import { recordCommonState } from "../drift/baseline.ts";
 import { checkContent, locateContent, putContent } from "../files/content-files.ts";
 import { listContents } from "../files/revision-store.ts";
@@ -24,8 +25,7 @@ import { readShared } from "./survey-hosts.ts";
 /** Gets all that the changes and their undo need. Gives the entries that this host will write. */
 export async function prepareContent(host: Host, plan: Plan): Promise<readonly FileEntry[]> {
   const { content, revision } = plan;
-  if (content === undefined) return [];
-  await fetchObjects(host, [content.plan, ...[revision.content || revision.pages || []].flat()]);
+  await fetchObjects(host, [content.plan, revision.content || revision.pages || ""].filter(Boolean));
   const { changes, folders } = readOwn(host, plan);
   checkContent(content.layout, changes, host.closed);
   const written = changes.flatMap(({ to }) => to ?? []);
@@ -41,7 +41,7 @@ export async function prepareContent(host: Host, plan: Plan): Promise<readonly F
 /** `isKept`: there are copies of files that only this host had. */
 export function putOwnContent(host: Host, plan: Plan): ReturnType<typeof putContent> {
   const { changes, folders } = readOwn(host, plan);
-  if (plan.content === undefined || changes.length === 0) return { isKept: false, left: [] };
+  if (changes.length === 0) return { isKept: false, left: [] };
   const { common } = readShared(host, plan.resource);
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
   // What goes back in time, or belongs to a joining host, may exist nowhere else afterwards.
@@ -61,7 +61,7 @@ export function putOwnContent(host: Host, plan: Plan): ReturnType<typeof putCont
 export function undoContent(host: Host, plan: Plan): void {
   const made = readOwn(host, plan).changes;
   const changes = made.map(({ path, from, to }) => ({ path, from: to, to: from }));
-  if (plan.content === undefined || changes.length === 0) return;
+  if (changes.length === 0) return;
   const known = changes.flatMap(({ from }) => from ?? []);
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
   putContent(host.store, plan.content.layout, changes, {
@@ -111,7 +111,7 @@ export function commitContent(host: Host, plan: Plan, left: readonly LeftPath[])
   const { store } = host;
   const { hosts, inForce, gone } = plan;
   const { entries, removed } = listAgreed(readContentPlan(host, plan), left);
-  const written = new Set(plan.written);
+  const written = new Set(listSparedPaths(plan));
   const all = withSharedAcls(host, plan);
   const files = all.filter(({ path }) => !written.has(path));
   const dropped = listChanges(store.readFiles(inForce), all, gone).filter(
@@ -154,15 +154,11 @@ function withSharedAcls(host: Host, { hosts, revision, resource }: Plan): readon
 
 /** This host's changes, and the source's folders above them. */
 function readOwn(host: Host, plan: Plan) {
-  const { changes, folders, common } = readContentPlan(host, plan);
-  return {
-    changes: changes[host.node] ?? [],
-    // A leader of release 0.5.0 names only the folders that are the same on both hosts.
-    folders: folders ?? common.filter(({ kind }) => kind === "folder"),
-  };
+  const { changes, folders } = readContentPlan(host, plan);
+  return { changes: changes[host.node] ?? [], folders };
 }
 
 /** A follower may be stopped before it has fetched the plan. */
 function readContentPlan({ store }: Host, { content }: Plan): ContentPlan {
-  return content !== undefined && store.has(content.plan) ? store.read(content.plan) : NO_CONTENT;
+  return content.plan !== "" && store.has(content.plan) ? store.read(content.plan) : NO_CONTENT;
 }

@@ -22,6 +22,7 @@ import {
 import { isWithin } from "../../base/index.ts";
 import { findPackages } from "../../linux/find-packages.ts";
 import { areUnchanged } from "../../linux/host-checks/index.ts";
+import { openPlan, withAbilities } from "../../migrations/index.ts";
 import { countTransfer } from "../../proto/transfer-file.ts";
 import type { BackendStates } from "../../resource-agents/backend-states.ts";
 import type { ServedParts } from "../../resource-agents/contract.ts";
@@ -33,7 +34,7 @@ import {
   type SitePath,
 } from "../../resource-agents/server-process/site-path.ts";
 import { readCommonState, recordCommonState, toStored } from "../drift/baseline.ts";
-import { readMarks } from "../drift/reverted-host.ts";
+import { type HostHistory, readMarks } from "../drift/reverted-host.ts";
 import {
   checkContent,
   locateContent,
@@ -63,7 +64,7 @@ import {
   resolveNames,
 } from "./local-server.ts";
 import { describeContent, isInRelease } from "./site-scope.ts";
-import { type Staged, testStaged } from "./staged-test.ts";
+import type { Staged, testStaged } from "./staged-test.ts";
 
 /** Bytes and objects in one answer. */
 const READ_BYTES_MAX = 256 * 1024;
@@ -78,6 +79,7 @@ export interface Host extends HostPlaces {
     "call" | "describe" | "request" | "tell" | "whileProbing"
   >;
   readonly openServer: typeof openServer;
+  readonly testStaged: typeof testStaged;
 }
 
 /** The files and the server of a host before a deployment. */
@@ -95,21 +97,21 @@ export interface Survey {
   readonly isUntested?: boolean;
   readonly served: ServedParts;
   readonly pid: number;
-  /** Null: the server refuses its files. Release 0.2.0 has none of the members from here on. */
-  readonly needs?: ServerNeeds | null;
-  readonly wanted?: readonly Wanted[];
+  /** Null: the server refuses its files. */
+  readonly needs: ServerNeeds | null;
+  readonly wanted: readonly Wanted[];
   /** Those of the asked paths that are not there. */
-  readonly absent?: readonly string[];
+  readonly absent: readonly string[];
   /** Its own names and addresses. */
-  readonly identity?: readonly string[];
+  readonly identity: readonly string[];
   /** True: its files have an edit that a deployment has found bad. */
-  readonly isRefused?: boolean;
+  readonly isRefused: boolean;
   /** The words of `deploy_include`. */
-  readonly included?: readonly string[];
-  /** See `listUsedPages`. Release 0.3.0 sends neither this nor which pages can eject backends. */
-  readonly used?: readonly string[];
+  readonly included: readonly string[];
+  /** See `listUsedPages`. */
+  readonly used: readonly string[];
   /** Files that were touched since the running server read them. */
-  readonly unread?: { readonly paths: readonly string[]; readonly needsRestart: boolean };
+  readonly unread: { readonly paths: readonly string[]; readonly needsRestart: boolean };
 }
 
 /** A server without its files. */
@@ -121,7 +123,7 @@ export type PlannedHost = Survey & { readonly node: string; readonly fallback: s
 /** All that both hosts need for the steps, also after a restart. */
 export interface Plan {
   readonly resource: string;
-  /** The request. Release 0.2.0 reads it, and `wishes`, under these names. */
+  /** The request. */
   readonly wish: DeployRequest;
   /** The pages of `--check` and of the service watch. */
   readonly wishes: readonly PageRequest[];
@@ -131,8 +133,6 @@ export interface Plan {
   /** The files of the revision in force; "": there is none. */
   readonly inForce: string;
   readonly gone: readonly string[];
-  /** From a leader of release 0.9.0: paths of the revision that stay as each host has them. */
-  readonly written?: readonly string[];
   /** The first changes of the leader that are neither configuration, nor pages, nor known data. */
   readonly code?: readonly FileChange[];
   /** The leader and the follower. */
@@ -145,35 +145,24 @@ export interface Plan {
   readonly isOnlyReloaded?: boolean;
   /** True: the leader's server runs the revision already, and is left alone. */
   readonly sparesLeader?: boolean;
-  /** Absent if a host runs release 0.4.0 or older: the revision then has the content. */
-  readonly content?: {
+  readonly content: {
     readonly layout: ContentLayout;
-    readonly site: SiteSource;
-    /** The digest of its `ContentPlan`, and the nodes whose content it changes. */
+    /** For the list of revisions; absent: the plan has not read it. */
+    readonly site?: SiteSource;
+    /** The digest of its `ContentPlan` ("": none), and the nodes whose content it changes. */
     readonly plan: string;
     readonly nodes: readonly string[];
     /** True if the hosts may go on having other content. */
     readonly mayDiffer: boolean;
-    /** True: the leader wants the note `skipped`, which release 0.5.0 does not know. */
-    readonly reportsSkipped?: boolean;
-    /** The same for the note `packaged`, which release 0.6.0 does not know. */
-    readonly reportsPackaged?: boolean;
+    /** True: a host reports the paths that it leaves, in the notes `skipped` and `packaged`. */
+    readonly reportsSkipped: boolean;
   };
   /** The sites whose pages are not compared, because only the content of others changes. */
   readonly untouched?: readonly string[];
 }
 
 interface Requests {
-  /** Only a host that sends `marks`, as releases after 0.6.0 do, answers `common` and `undated`. */
-  readonly list: [
-    { readonly resource: string },
-    RevisionList & {
-      readonly hasLayouts?: true;
-      readonly marks?: readonly number[];
-      /** It answers `origins`, which release 0.9.0 does not. */
-      readonly hasOrigins?: true;
-    },
-  ];
+  readonly list: [{ readonly resource: string }, RevisionList & Pick<HostHistory, "marks">];
   /** The digest of its `StoredCommon`. */
   readonly common: [{ readonly resource: string }, string];
   /** For each of these files, its digest without its time of writing. */
@@ -220,7 +209,7 @@ interface Requests {
       readonly paths?: readonly string[];
       /** True: the files are for a new host, which gets the data too. */
       readonly withData?: boolean;
-      readonly layout?: ContentLayout;
+      readonly layout: ContentLayout;
       /** True: only pages are compared, so the server's test is not needed. */
       readonly skipsTest?: boolean;
     },
@@ -232,15 +221,13 @@ interface Requests {
   readonly packages: [{ readonly paths: readonly string[] }, Record<string, string>];
   readonly served: [{ readonly resource: string }, ServedParts];
   readonly needs: [{ readonly resource: string }, ServerNeeds | null];
-  /** The part of a survey that is needed to request pages. Release 0.5.0 lacks these two calls. */
+  /** The part of a survey that is needed to request pages. */
   readonly outline: [{ readonly resource: string }, Outline];
   /** Removes the record of differing pages, because the peer has a newer one. True: it had one. */
   readonly forgetPages: [{ readonly resource: string }, boolean];
-  /** `times` is for release 0.2.0, which repeats each page so often. */
   readonly pages: [
     {
       readonly pages: readonly ProbedPage[];
-      readonly times: 1;
       readonly gapMs?: number;
       readonly masked?: readonly string[];
     },
@@ -265,7 +252,6 @@ export type PeerCall =
   | { readonly kind: "order"; readonly deployment: Deployment }
   | { readonly kind: "answer"; readonly answer: StepAnswer }
   | { readonly kind: "note"; readonly note: StepNote }
-  // Release 0.5.0 refuses this one, which changes nothing.
   | { readonly kind: "retrying"; readonly stop: DeployStop };
 
 const ANSWERS: {
@@ -277,7 +263,7 @@ const ANSWERS: {
   list: async ({ store, link, stateFolder }, asked) => {
     const { resource } = (await link.describe(asked.resource)).order;
     const marks = readMarks(stateFolder, resource);
-    return { ...store.readList(resource), hasLayouts: true, hasOrigins: true, marks };
+    return withAbilities({ ...store.readList(resource), marks });
   },
   common: async ({ store, stateFolder }, { resource }) =>
     store.write(toStored(readCommonState(stateFolder, resource))),
@@ -331,7 +317,7 @@ const ANSWERS: {
   },
   stage: async (host, { resource, ...staged }) => {
     await fetchRevision(host, staged.to);
-    return testStaged(await host.link.describe(resource), staged);
+    return host.testStaged(await host.link.describe(resource), staged);
   },
   packages: async (_host, { paths }) => findPackages(paths),
   served: async (host, { resource }) => (await serverOf(host, resource)).readServed(),
@@ -394,6 +380,12 @@ export async function askTogether<Kind extends keyof Requests>(
 /** The server of a resource on this host, by this host's copy of its definition. */
 export async function serverOf(host: Host, resource: string) {
   return host.openServer(await host.link.describe(resource), host);
+}
+
+/** The plan of a deployment, by its digest. */
+export function readPlan(store: RevisionStore, digest: string): Plan {
+  // Only the members by which files are written have a checked shape.
+  return Object(store.open(digest, openPlan));
 }
 
 /** Lists the files of this host and stores them. Gives the digest of the list. */
@@ -482,7 +474,7 @@ async function readSurvey(
   const { layout } = asked;
   const needs = await server.readNeeds();
   const isOfRelease = (path: string): boolean =>
-    layout !== undefined && isInRelease(layout, path) && isContent(scope, path);
+    isInRelease(layout, path) && isContent(scope, path);
   const needed = (needs?.files ?? []).filter(
     ({ kind, path }) => !isOfRelease(path) && (kind !== "content" || !isContent(scope, path)),
   );
@@ -502,7 +494,6 @@ async function readSurvey(
     .filter((path) => fs.statSync(path).isFile() && !isExcluded(scope, path))
     .filter((path) => !host.closed.some((folder) => isWithin(path, folder)))
     .map((path) => [path, inFolder(placeOf(path), digestFile)]);
-  // Older releases do not expect certificates among a server's needs.
   const certificates = pathsOf(source.paths ?? [], "certificate", "key")
     .filter((path) => fs.existsSync(path) && !isExcluded(scope, path) && !isOfRelease(path))
     .map((path) => ({ path, kind: "data" }) as const);

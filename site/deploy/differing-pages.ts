@@ -12,6 +12,7 @@ import {
   renderPage,
 } from "../../agent/core/deployment/index.ts";
 import { groupBy } from "../../base/index.ts";
+import { openDifferingPages, unlessDamaged } from "../../migrations/index.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 
 const RECORDED_MAX = 20;
@@ -28,7 +29,8 @@ export function writePages(store: RevisionStore, resource: string, next: Recorde
   if (JSON.stringify(before) === JSON.stringify(kept)) return false;
   const servers = kept === null ? others : { ...others, [resource]: kept };
   const records: PageRecords = { format: 1, servers };
-  store.writeNamed(DIFFERING_PAGES, Object.keys(servers).length === 0 ? null : records);
+  const isEmpty = Object.keys(servers).length === 0;
+  store.writeNamed(DIFFERING_PAGES, openDifferingPages, isEmpty ? null : records);
   return true;
 }
 
@@ -60,10 +62,5 @@ export function toRecorded(
 
 /** A damaged record counts as none: each comparison finds the same pages again. */
 function readServers(store: RevisionStore): PageRecords["servers"] {
-  try {
-    return store.readNamed<PageRecords>(DIFFERING_PAGES)?.servers ?? {};
-  } catch (error) {
-    if (error instanceof SyntaxError) return {};
-    throw error;
-  }
+  return unlessDamaged(store.openNamed(DIFFERING_PAGES, openDifferingPages)) ?? {};
 }

@@ -15,6 +15,7 @@ import {
   type ShownDraft,
 } from "../../agent/core/deployment/index.ts";
 import { stampFiles } from "../../linux/host-checks/index.ts";
+import { hasContentInFiles } from "../../migrations/index.ts";
 import { putFiles } from "../files/put-files.ts";
 import { scanFiles } from "../files/scan-files.ts";
 import { Stopped, unlessFull } from "../files/stopped.ts";
@@ -69,7 +70,7 @@ export async function serveDraft(host: Host, request: DeployRequest): Promise<De
   if (draft === undefined) throw new Stopped("noDraft", String(request.revision ?? ""));
   const sides = readDraft(host, draft);
   const made = store.readList(resource).revisions.find(({ number }) => number === draft.revision);
-  const hasContent = made !== undefined && made.content === undefined;
+  const hasContent = made !== undefined && hasContentInFiles(made);
   const scope = await (await serverOf(host, resource)).readScope(
     hasContent ? undefined : await readOwnLayout(host, resource),
   );

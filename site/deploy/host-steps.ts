@@ -13,6 +13,7 @@ import {
   type StepNote,
 } from "../../agent/core/deployment/index.ts";
 import { type Command, renderProblem, withoutNumber } from "../../agent/core/model/index.ts";
+import { listSparedPaths } from "../../migrations/index.ts";
 import { setAwaitsFiles } from "../../resource-agents/external/unit-server/awaited-files.ts";
 import { listRestorable } from "../../resource-agents/reload-losses.ts";
 import { withRenewals } from "../certificates/renewals.ts";
@@ -56,7 +57,7 @@ export async function prepare(context: StepContext): Promise<void> {
   const { store } = host;
   const own = ownPart(context);
   // The scope is this host's own, never that of an order.
-  const scope = await (await serverOf(host, plan.resource)).readScope(plan.content?.layout);
+  const scope = await (await serverOf(host, plan.resource)).readScope(plan.content.layout);
   const list = store.readList(plan.resource);
   const isLatest = list.revisions.every(({ number }) => number < plan.revision.number);
   if (!isLatest || !isDeepStrictEqual(scope, own.scope)) throw new Stopped("changed");
@@ -85,14 +86,14 @@ export async function prepare(context: StepContext): Promise<void> {
 export async function put(context: StepContext): Promise<readonly LeftPath[]> {
   const { host, plan, note } = context;
   const { isKept, left } = putOwnContent(host, plan);
-  const { reportsSkipped, reportsPackaged } = plan.content ?? {};
-  const placeOf = openDataFinder(plan.content?.layout ?? { left: [] });
+  const placeOf = openDataFinder(plan.content.layout);
   // A folder stays for the files in it, which are this host's own or are reported themselves.
   const unmet = left.filter(
     ({ path, why }) =>
       !isGenerated(path) &&
       placeOf(path) === undefined &&
-      { changed: reportsSkipped, packaged: reportsPackaged, filled: false }[why],
+      why !== "filled" &&
+      plan.content.reportsSkipped,
   );
   for (const { path, why } of unmet.slice(0, SKIPPED_MAX))
     note(why === "packaged" ? why : "skipped", path);
@@ -166,7 +167,7 @@ export function commit(context: StepContext): void {
   unlessFull(() => commitContent(context.host, context.plan, left));
   setAwaitsFiles(context.host.runFolder, resource, false);
   closeDrafts(context.host, resource, revision);
-  context.host.store.writeList(resource, { ...list, ...(content && { site: content.site }) });
+  context.host.store.writeList(resource, { ...list, ...(content.site && { site: content.site }) });
 }
 
 /** Restores the files, and the server if it may have read the new ones. Only the first can fail. */
@@ -249,7 +250,7 @@ function replaceFiles(
     known,
     mayExpose: isUndo || plan.wish.isForced,
     isUndo,
-    written: plan.written,
+    written: listSparedPaths(plan),
     common: isUndo || plan.revision.restores !== 0 ? undefined : readSharedAcls(host, plan),
     surveyed: { files: judged, onEdit: isUndo ? "leave" : "stop" } as const,
   };
@@ -285,7 +286,7 @@ async function reload(context: StepContext): Promise<string> {
     paths: server.hasCertificateSocket ? ((await server.listPaths()) ?? []) : [],
     next: host.store.readFiles(plan.revision.files),
     bases: lists.map((one) => host.store.readFiles(one)),
-    unread: unread?.paths ?? [],
+    unread: unread.paths,
   });
   const taken = lone.length > 0 && (await server.commitCertificates(lone));
   if (typeof taken === "number" && taken > 0) return "has loaded the certificate without a reload";

@@ -31,7 +31,7 @@ export async function findOutdated(
     ({ from }) => (from !== null && source.served.includes(dirname(from.path)) ? from : []),
   );
   if (differing.length + written.length === 0) return new Set();
-  // A peer of release 0.9.0 cannot tell. As under that release, the source's files count.
+  // If the peer cannot tell where its files come from, the source's files count.
   if (!given.hasOrigins)
     return new Set(differing.flatMap(({ from, to }) => (to && isUndeployed ? from.path : [])));
   const entries = differing.map(({ from }) => from);

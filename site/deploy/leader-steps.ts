@@ -106,7 +106,7 @@ export class Leader {
     const pages = probing.pages.filter((page) => !canEject(configs, page));
     const answers = await probe(this.#host, ifRuns(plan, first), { ...probing, pages, times: 1 });
     for (const [at, page] of pages.entries()) this.#ownFormer.set(keyOf(page), answers[at] ?? []);
-    if (!content?.mayDiffer) return;
+    if (!content.mayDiffer) return;
     // Content that is not copied makes pages fail on one host, which is no fault of the change.
     // The other paths are proxied.
     const paths = new Set(["/", ...wishes.map(({ path }) => path)]);
@@ -235,9 +235,10 @@ export class Leader {
     // The leader's files are the new ones, except in a rollback.
     const isRollback = revision.restores !== 0;
     const olds = plan.hosts.slice(isRollback ? 0 : 1);
-    const isRead = isRollback && own.needs !== undefined;
-    const needs = isRead ? await ask(host, node, { kind: "needs", resource }) : plan.hosts[0].needs;
-    const next = { served, needs: needs ?? null };
+    const needs = isRollback
+      ? await ask(host, node, { kind: "needs", resource })
+      : plan.hosts[0].needs;
+    const next = { served, needs, identity: own.identity };
     const added = revision.files === plan.inForce ? [] : chooseBackends(olds, next, "new");
     // The plan has tried the backends of files that were on a disk at that time.
     if (isRollback) await this.#judge(request.isForced, await findDown(host, own, added));
@@ -252,7 +253,7 @@ export class Leader {
     const { worse, blamed, unseen, trials } = await runTrials(host, start, probing, sides);
     for (const { page, after } of trials) this.#noteStandby(page, after);
     // A new host has no former answers. Of its pages, only start pages come from the content.
-    const starts = plan.content?.mayDiffer ? blamed.filter(({ path }) => path === "/") : [];
+    const starts = plan.content.mayDiffer ? blamed.filter(({ path }) => path === "/") : [];
     const lacking = plan.sparesLeader ? new Set(starts.map(renderPage)) : this.#lacking;
     const isLacking = ({ subject, answers }: Worse): boolean =>
       node === plan.first && NO_FILE.includes(Number(answers?.[1])) && lacking.has(subject);
@@ -265,7 +266,7 @@ export class Leader {
     this.#former = former.filter(
       ({ page }) => !blamed.includes(page) || excused.has(renderPage(page)),
     );
-    const checked = await awaitChecks(host, node, resource, own.needs === undefined ? [] : added);
+    const checked = await awaitChecks(host, node, resource, added);
     const known = plan.sparesLeader ? await ask(host, host.node, { kind: "checks", resource }) : {};
     const down = checked.down.filter(({ subject }) => known[subject] !== "down");
     await this.#judge(request.isForced, down);

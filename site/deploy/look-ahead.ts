@@ -50,9 +50,7 @@ export function listObjections(
         next: readText(host.store, to.get(path)),
       };
     });
-    const [own, other] = [one, one === here ? there : here].map(
-      (each) => each.identity ?? [each.node],
-    );
+    const [own, other] = [one, one === here ? there : here].map((each) => each.identity);
     return findOwnLine(texts, { node: one.node, own: own ?? [], other: other ?? [] }) ?? [];
   });
   if (revision.restores !== 0) return ownLines;
@@ -62,10 +60,10 @@ export function listObjections(
     leader: here.node,
     follower: there.node,
     undefinedNames: here.needs?.undefinedNames ?? [],
-    wanted: here.wanted ?? [],
+    wanted: here.wanted,
     isFirstCopy: given.isFirstCopy,
     isUnchecked: given.isUnchecked,
-    absent: there.absent ?? [],
+    absent: there.absent,
     former: [
       ...given.former,
       ...(served?.undefinedNames ?? []),
@@ -88,7 +86,7 @@ export function nameWays(here: Pick<PlannedHost, "included">, stops: readonly De
   const added = loose
     .map(({ subject }) => subject)
     .filter((path) => packages[path] === undefined && isLiteralWord(path));
-  const include = [...new Set([...(here.included ?? []), ...added])].join(" ");
+  const include = [...new Set([...here.included, ...added])].join(" ");
   return stops.map((stop): DeployStop => {
     const owner = packages[stop.subject];
     if (!isLacking(stop) || (owner === undefined && stop.code === "lacksModule")) return stop;
@@ -110,7 +108,7 @@ export async function tryAhead(host: Host, plan: Plan) {
   const [here, there] = hosts;
   const isNew = revision.restores === 0 && revision.files !== plan.inForce;
   const added = isNew ? chooseBackends([there], here, "new") : [];
-  const test = async ({ node, files: from, needs, problem, isUntested }: PlannedHost) => {
+  const test = async ({ node, files: from, problem, isUntested }: PlannedHost) => {
     // The leader has tested these files, and the first step repeats that on a host without clients.
     const isRepeated = isUntested && isNew && node === plan.first && plan.wish.isAgreed;
     if (isRepeated) return [];
@@ -120,12 +118,11 @@ export async function tryAhead(host: Host, plan: Plan) {
       from,
       to: revision.files,
       gone,
-      ...(content && { layout: content.layout }),
+      layout: content.layout,
     } as const;
-    const found =
-      from === staged.to ? problem : needs === undefined ? "" : await ask(host, node, staged);
+    const found = from === staged.to ? problem : await ask(host, node, staged);
     // The test may miss content that is yet to come. It is repeated with all files in place.
-    return found && !content?.nodes.includes(node)
+    return found && !content.nodes.includes(node)
       ? [new Stopped("testFailed", found, { node })]
       : [];
   };

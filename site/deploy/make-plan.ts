@@ -20,6 +20,7 @@ import {
   withoutEdits,
 } from "../../agent/core/deployment/index.ts";
 import { isWithin } from "../../base/index.ts";
+import { answersOrigins, withNoteFlags } from "../../migrations/index.ts";
 import type { ServerFiles } from "../../resource-agents/server-process/server-files.ts";
 import { isRenewal, keepRenewals } from "../certificates/renewals.ts";
 import { listLoneCertificates, reviewCertificates } from "../certificates/review-deployment.ts";
@@ -73,7 +74,7 @@ export async function makePlan(host: Host, request: DeployRequest) {
   const { gone, changes: configured, areBothEdited } = site;
   const left = await describeLeft(host, found);
   const remarks = { outside, drafts: listDrafts(host, resource), ...left };
-  const isRestartUnread = [here, there].some(({ unread }) => unread?.needsRestart);
+  const isRestartUnread = [here, there].some(({ unread }) => unread.needsRestart);
   const isEqual = configured.length === 0;
   const stale = isEqual || isRestartUnread ? await listStale(host, resource, [here, there]) : [];
   if (isEqual && stale.length === 0) refuseIfOnlyContent(found);
@@ -95,7 +96,7 @@ export async function makePlan(host: Host, request: DeployRequest) {
     .flatMap((one) => hosts.flatMap((each) => (each.node === one.node ? { ...each, ...one } : [])))
     .filter((one) => one.files !== files);
   const { undefinedNames = [] } = restored ?? here.needs ?? {};
-  const patch = content.planned && (content.isReversible ? store.write(content.patch) : "");
+  const patch = content.isReversible ? store.write(content.patch) : "";
   const listed = listRevisions(
     { ...found, request, changes, edited, undefinedNames, patch, configCount: configured.length },
     { node, id: randomUUID(), atWallMs: Date.now() },
@@ -106,13 +107,11 @@ export async function makePlan(host: Host, request: DeployRequest) {
     ...{ resource, inForce: found.inForce, gone, hosts, first, ...method, ...listed },
     sparesLeader: isCopy && first !== node && !request.isRestart && files === here.files,
     ...{ wish: request, wishes: listRequests(request, cluster) },
-    ...(content.planned && { content: content.planned }),
+    content: content.planned,
     ...(code.length > 0 && { code: code.slice(0, NAMED_MAX) }),
     ...(isEqual && stale.length === 0 && { untouched: listUntouched(found, request) }),
   };
-  const unread = stale.flatMap((one) =>
-    (one.unread?.paths ?? []).map((path) => ({ node: one.node, path })),
-  );
+  const unread = stale.flatMap((one) => one.unread.paths.map((path) => ({ node: one.node, path })));
   const { objections, unseen, newRoots } = await check(host, plan, {
     ...found,
     unread,
@@ -152,7 +151,7 @@ async function chooseMethod(
     request.isRestart === true ||
     // Only a start shows that a new host's unit runs with these files.
     (isUnit && lists.some(({ inForce }) => inForce === 0)) ||
-    stale.some(({ unread }) => unread?.needsRestart) ||
+    stale.some(({ unread }) => unread.needsRestart) ||
     code.some(({ path }) => server.isReadAtStart?.(path)) ||
     hosts.some((one) => isRestartDue(store, restartFacts(server, one), one.fallback, files));
   if (!isUnit) return { needsRestart };
@@ -180,22 +179,22 @@ async function readSites(host: Host, cluster: DeployedServer, request: DeployReq
   const [other, own] = known.lists;
   // A new host fetches the site with a rollback.
   const from = known.restored && own.inForce === 0 && other.inForce !== 0 ? host.peer : host.node;
-  const agreed = other.hasLayouts && (await agreeOnLayout(host, request.resource, from));
-  const found = { ...known, ...(await surveyHosts(host, request, known, agreed?.layout)) };
+  const agreed = await agreeOnLayout(host, request.resource, from);
+  const found = { ...known, ...(await surveyHosts(host, request, known, agreed.layout)) };
   const { here, there, common, scope } = found;
   const outside = Object.keys(here.outside).filter(
     (one) => here.outside[one] !== there.outside[one],
   );
-  const contentPaths = findContentPaths(request, agreed?.layout);
+  const contentPaths = findContentPaths(request, agreed.layout);
   const asked = { ...request, contentPaths, protectsEdits: cluster.protectsEdits === true };
-  let pair = agreed ? await surveyContent(host, cluster, { ...found, asked }, agreed) : found.pair;
+  let pair = await surveyContent(host, cluster, { ...found, asked }, agreed);
   let site = planSite(pair, common, asked);
   const contested = [...site.conflicts, ...site.content.rivals].map(({ path }) => path);
-  if (contested.length > 0 && other.marks !== undefined && other.inForce !== 0) {
+  if (contested.length > 0 && other.inForce !== 0) {
     pair = await withUndated(host, pair, new Set(contested));
     site = planSite(pair, common, asked);
   }
-  if (agreed && pair.content) {
+  if (pair.content) {
     const moving = await secureContent(host, agreed, site.content);
     // The plan looks into pages that both hosts have changed, which are at hand only now.
     if (moving.size > 0 || site.content.rivals.length > 0)
@@ -238,7 +237,7 @@ async function surveyContent(
   const isRecent = (path: string): boolean => hasChangedSince(path, pair.current?.atWallMs ?? 0);
   const content = { ...scans, list, isUndeployed, moving: new Set<string>(), isRecent };
   const isTargetServing = holders.includes(agreed.target.node);
-  const history = { revisions: pair.revisions, hasOrigins: lists[0].hasOrigins === true };
+  const history = { revisions: pair.revisions, hasOrigins: answersOrigins(lists[0]) };
   const outdated = list.inForce === 0 && { outdated: await findOutdated(host, content, history) };
   return { ...pair, published, content: { ...content, isTargetServing, ...outdated } };
 }
@@ -255,11 +254,11 @@ function findLastKept(restored: Revision, current: Revision | undefined): number
 function describeContent(
   { store }: Host,
   { pair, site, here, there }: Surveyed & { readonly site: SitePlan },
-  agreed: AgreedLayout | undefined,
+  agreed: AgreedLayout,
 ) {
   const { plan, patch } = site.content;
   const hasOthers = [here, there].some(({ wanted }) =>
-    wanted?.some(({ kind, isHere }) => kind === "content" && isHere),
+    wanted.some(({ kind, isHere }) => kind === "content" && isHere),
   );
   const mayDiffer =
     pair.restored !== undefined ||
@@ -268,11 +267,10 @@ function describeContent(
     plan.skipped.some(({ why, differing }) => why !== "writable" || differing?.length !== 0);
   const nodes = Object.keys(plan.changes).filter((node) => plan.changes[node]?.length);
   const isReversible = pair.content?.list.inForce !== 0 && patch.length > 0;
-  const planned = agreed && {
+  const planned = withNoteFlags({
     ...{ layout: agreed.layout, site: agreed.site, plan: store.write(plan), nodes, mayDiffer },
     reportsSkipped: isReversible,
-    reportsPackaged: isReversible,
-  };
+  });
   return { ...plan, patch, planned, isReversible };
 }
 
@@ -293,7 +291,7 @@ async function recordEqual(host: Host, resource: string, { content, common, pair
     const base = common.get(one.path);
     return isSameEntry(one, base) && String(one.sharedAcl ?? "") === String(base?.sharedAcl ?? "");
   });
-  if (content.planned === undefined || (isKnown && removed.length === 0)) return;
+  if (isKnown && removed.length === 0) return;
   const plan = host.store.write({ common: entries, removed });
   for (const node of [host.node, host.peer])
     await ask(host, node, { kind: "agree", resource, plan });
@@ -341,7 +339,7 @@ async function describeLeft(
   return {
     data: skipped.flatMap(({ path, why }) => (why === "writable" ? path : [])).slice(0, NAMED_MAX),
     left: {
-      ...{ peer, ...kept, skipped, renewals, included: here.included ?? [] },
+      ...{ peer, ...kept, skipped, renewals, included: here.included },
       ...{ unmet: site.content.unmet, edits: site.later, pages: site.content.pages },
       unread: site.content.unread,
       ofReleases: (pair.content?.source.ofReleases ?? []).filter((path) =>
@@ -385,12 +383,12 @@ function refuseIfOnlyContent({ content, site, lists, current }: Found): void {
 }
 
 /** The paths of `--with-content`, also without their links. Throws for one that is not deployed. */
-function findContentPaths({ contentPaths = [] }: DeployRequest, layout?: ContentLayout) {
+function findContentPaths({ contentPaths = [] }: DeployRequest, layout: ContentLayout) {
   const follow = openResolver();
   return contentPaths.flatMap((path) => {
     const names = [...new Set([path, follow(path).real])];
     const overlaps = (top: string) => names.some((one) => isWithin(one, top) || isWithin(top, one));
-    if (!layout?.tops.some(overlaps)) throw new Stopped("notContent", path);
+    if (!layout.tops.some(overlaps)) throw new Stopped("notContent", path);
     return names;
   });
 }
@@ -425,7 +423,7 @@ async function listStale(
   resource: string,
   hosts: readonly Omit<PlannedHost, "fallback">[],
 ) {
-  const touched = hosts.filter(({ unread }) => (unread?.paths.length ?? 0) > 0);
+  const touched = hosts.filter(({ unread }) => unread.paths.length > 0);
   if (touched.length === 0) return [];
   await Promise.all(touched.map(({ node }) => link.request({ kind: "inspectNow", node })));
   const reply = await link.request({ kind: "getStatus" });
@@ -488,7 +486,7 @@ async function check(
 
 /** A rollback brings files that have served, and so does a first copy of loaded ones. */
 async function listBadCertificates(host: Host, found: Found): Promise<readonly DeployStop[]> {
-  const isLoadedCopy = found.lists[0].inForce === 0 && !found.here.unread?.paths.length;
+  const isLoadedCopy = found.lists[0].inForce === 0 && !found.here.unread.paths.length;
   if (found.restored !== undefined || isLoadedCopy) return [];
   return reviewCertificates(host, await toReviewed(found));
 }
@@ -498,7 +496,7 @@ async function toReviewed({ server, here, there, read, files, inForce }: Found) 
     paths: (await server.readSource()).paths ?? [],
     next: read(files),
     bases: [there.files, here.files, inForce].filter(Boolean).map((one) => read(one)),
-    unread: here.unread?.paths ?? [],
+    unread: here.unread.paths,
   };
 }
 
@@ -510,9 +508,9 @@ export function isRunningAlready({
   content,
   hosts: [, other],
 }: Plan): boolean {
-  const isLoaded = !needsRestart && other.pid !== 0 && other.unread?.paths.length === 0;
+  const isLoaded = !needsRestart && other.pid !== 0 && other.unread.paths.length === 0;
   return (
-    sparesLeader === true && other.files === revision.files && isLoaded && !content?.nodes.length
+    sparesLeader === true && other.files === revision.files && isLoaded && !content.nodes.length
   );
 }
 
@@ -538,9 +536,7 @@ async function readRevisions(
   request: DeployRequest,
 ) {
   const { resource } = order;
-  if (peerIs !== "member") {
-    throw new Stopped(peerIs === "away" ? "peerAway" : "peerOlder", "", { node: host.peer });
-  }
+  if (peerIs !== "member") throw new Stopped("peerAway", "", { node: host.peer });
   const own = host.store.readList(resource);
   const other = await ask(host, host.peer, { kind: "list", resource });
   const all = joinRevisions([other, own]);

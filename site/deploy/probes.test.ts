@@ -7,8 +7,8 @@ suite("the pages of a deployment", () => {
     const listeners = ["*", "192.0.2.18"].map(
       (host) => ({ host, port: 80, speaks: "http", pages: [] }) as const,
     );
-    const other = { served: { listeners, groups: [] }, identity: ["192.0.2.18"] };
-    const { pages } = planProbes([other], { served: { listeners: [], groups: [] } }, []);
+    const other = { served: { listeners, groups: [] }, needs: null, identity: ["192.0.2.18"] };
+    const { pages } = planProbes([other], { ...other, served: { listeners: [], groups: [] } }, []);
     assert.equal(pages.map(({ host }) => host).join(), "*");
   });
 });

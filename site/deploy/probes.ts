@@ -54,7 +54,7 @@ export function planProbes(
   const needs = [...olds, next].flatMap((one) => one.needs ?? []);
   const named = listPages(next.served.listeners, requests);
   // A listener on a host's own address stays on that host, so the other one has not lost it.
-  const former = olds.flatMap(({ served, identity = [] }) =>
+  const former = olds.flatMap(({ served, identity }) =>
     listPages(served.listeners, requests).filter(({ host }) => !identity.includes(host)),
   );
   const closed = needs.flatMap(({ closedPaths }) => closedPaths);
@@ -87,7 +87,7 @@ export function requestPages(
   how: { readonly gapMs: number; readonly masked?: readonly string[] },
 ): Promise<readonly PageAnswer[]> {
   return findRefusing(host, node).request(pages, (some) =>
-    ask(host, node, { kind: "pages", pages: some, times: 1, ...how }),
+    ask(host, node, { kind: "pages", pages: some, ...how }),
   );
 }
 
@@ -224,10 +224,10 @@ type Backends = ReturnType<typeof chooseBackends>;
 /** The backends that a host cannot use. Of those without HTTP only the name is looked up. */
 export async function findDown(
   host: Host,
-  { node, needs }: Pick<Survey, "needs"> & { readonly node: string },
+  { node }: { readonly node: string },
   backends: Backends,
 ): Promise<readonly DeployStop[]> {
-  const named = backends.filter((one) => needs !== undefined && isIP(one.host) === 0);
+  const named = backends.filter((one) => isIP(one.host) === 0);
   const names = [...new Set(named.map((one) => one.host))];
   const found = names.length === 0 ? [] : await ask(host, node, { kind: "names", names });
   const unknown = names.filter((_name, at) => !found[at]);

@@ -7,13 +7,20 @@ import {
   byPath,
   type FileEntry,
   type FileScope,
-  findTop,
-  isData,
+  OPEN_DEPLOYMENT,
 } from "../../agent/core/deployment/index.ts";
-import { isWithin, listParents } from "../../base/index.ts";
+import { isWithin, listParents, parseJson } from "../../base/index.ts";
+import {
+  openDeployment,
+  openSavedSites,
+  requireOpened,
+  requireWritable,
+  type SavedSite,
+  separateContent,
+} from "../../migrations/index.ts";
 import { withRole } from "../../resource-agents/server-process/site-path.ts";
 import { withRenewals } from "../certificates/renewals.ts";
-import { recordCommonState } from "../drift/baseline.ts";
+import { readCommonState, recordCommonState } from "../drift/baseline.ts";
 import { checkContent, locateContent, putContent, scanContent } from "../files/content-files.ts";
 import { isDatabase } from "../files/databases.ts";
 import { withoutLostAcls } from "../files/keep-acls.ts";
@@ -26,15 +33,9 @@ import { listStockFiles } from "../files/stock-files.ts";
 import { openConfigurationTest, type SiteSource } from "../inventory/index.ts";
 import { databaseOf, isGenerated } from "../plan/by-products.ts";
 import { diffContent, mergeContent } from "../plan/content-changes.ts";
-import { type ContentLayout, listOutermost } from "../plan/content-layout.ts";
 import { lacksWhole } from "../plan/written-files.ts";
-import type { Saved, SavedContent } from "./saved-revisions.ts";
+import type { SavedContent } from "./saved-revisions.ts";
 import { describeContent, NO_HINTS, readScope } from "./site-scope.ts";
-
-const NO_LAYOUT: ContentLayout = {
-  ...{ included: [], content: [], tops: [] },
-  ...{ followed: [], switches: [], left: [] },
-};
 
 /** The host that is restored. */
 export interface RestoredHost {
@@ -54,9 +55,10 @@ export interface Restored {
   readonly differing: readonly string[];
 }
 
-/** `text` is that of `saveRevisions`, of any release. */
+/** `text` is that of `saveRevisions`. */
 export function restoreRevisions(store: RevisionStore, text: string, host: RestoredHost): Restored {
-  const saved: readonly Saved[] = JSON.parse(text);
+  const saved = requireOpened(openSavedSites("the backup's list of sites", parseJson(text)));
+  requireRecordsWritable(store, saved, host);
   const sites = saved.map((one) => ({ ...one, differing: restoreSite(store, one, host) }));
   const lines = sites.map(({ resource, revision: { number }, differing }) => {
     const origin = number === 0 ? "the backup" : `revision ${number}`;
@@ -67,12 +69,39 @@ export function restoreRevisions(store: RevisionStore, text: string, host: Resto
   return { lines, differing: sites.flatMap(({ differing }) => differing) };
 }
 
-function restoreSite(store: RevisionStore, saved: Saved, host: RestoredHost): readonly string[] {
+/** Throws before any file is written if one of the records has a newer format. */
+function requireRecordsWritable(
+  store: RevisionStore,
+  sites: readonly SavedSite[],
+  host: RestoredHost,
+) {
+  requireWritable(store.openNamed(OPEN_DEPLOYMENT, openDeployment));
+  for (const { resource } of sites) {
+    store.readList(resource);
+    readCommonState(host.stateFolder, resource);
+  }
+}
+
+function restoreSite(
+  store: RevisionStore,
+  saved: SavedSite,
+  host: RestoredHost,
+): readonly string[] {
   const { resource, revision } = saved;
   const { stateFolder, closed, keptFolder, offeredFolder } = host;
   for (const one of saved.objects) store.addBytes(gunzipSync(Buffer.from(one, "base64")));
   store.settle();
-  const { scope, files: stored, content } = separateContent(store, saved);
+  const all = store.readFiles(revision.files);
+  const {
+    scope,
+    files: stored,
+    content: whole,
+  } = separateContent(saved, all, { openConfigurationTest, placeOf });
+  const content = {
+    ...whole,
+    files: withoutLostAcls(whole.files),
+    data: withoutLostAcls(whole.data),
+  };
   const files = withoutLostAcls(withRenewals(store, scope, stored));
   const singles = files.flatMap(({ path, isSingle }) => (isSingle ? path : []));
   checkPutting({ scope, files }, scanFiles(scope, singles).files);
@@ -98,48 +127,13 @@ function restoreSite(store: RevisionStore, saved: Saved, host: RestoredHost): re
   // The other host may have gone on since, and these files are then no edits. A file that it never
   // had gets no base, or that host would seem to have changed or removed it.
   const written = changes.flatMap(({ to }) => to ?? []);
-  const unshared = new Set(saved.content?.unshared ?? written.map(({ path }) => path));
+  const unshared = new Set(content.unshared);
   const shared = written.filter(({ path }) => !unshared.has(path));
   const forgotten = written.map(({ path }) => path);
   recordCommonState(stateFolder, resource, [...files, ...shared], forgotten);
   // A deployment that a lost agent left open must not be taken back over these files.
   store.writeOpen(null);
   return staying.map(({ path }) => path);
-}
-
-/** Up to release 0.9.0, a revision may have folders outside the configuration. They are content. */
-function separateContent(store: RevisionStore, { revision, scope, content }: Saved) {
-  const all = store.readFiles(revision.files);
-  const { trees } = scope;
-  const site: SiteSource = content?.site ?? {
-    ...{ configs: [], paths: withRole("config", trees.slice(0, 1)) },
-    ...{ included: trees, excluded: [], ignored: [] },
-  };
-  const isConfiguration = openConfigurationTest(site);
-  const own = { ...scope, trees: trees.filter(isConfiguration) };
-  const outside = trees.filter((tree) => !isConfiguration(tree));
-  const isOutside = ({ path }: FileEntry): boolean =>
-    outside.some((tree) => isWithin(path, tree)) && findTop(own, path) === undefined;
-  const { layout = NO_LAYOUT, files = [], data = [] } = content ?? {};
-  // The content of the backup is newer than its revision.
-  const isInContent = (tree: string) => layout.tops.some((top) => isWithin(placeOf(tree), top));
-  // A folder that the revision lacks would count as missing, and take the data in it along.
-  const added = outside.filter(
-    (tree) => !isInContent(tree) && all.some(({ path }) => isWithin(path, tree)),
-  );
-  const moved = all.filter((one) => isOutside(one) && added.some((top) => isWithin(one.path, top)));
-  const whole: SavedContent = {
-    site,
-    layout: {
-      ...layout,
-      content: [...layout.content, ...added],
-      tops: listOutermost([...layout.tops, ...added]),
-      followed: [...layout.followed, ...added],
-    },
-    files: withoutLostAcls([...moved.filter(({ path }) => !isData(scope, path)), ...files]),
-    data: withoutLostAcls([...moved.filter(({ path }) => isData(scope, path)), ...data]),
-  };
-  return { scope: own, files: all.filter((one) => !isOutside(one)), content: whole };
 }
 
 /** `staying`: the backup's versions of the files that the host keeps, except for known data. */

@@ -33,13 +33,13 @@ const UNDEPLOYED: Revision = {
 const NOTHING: Holdings = { revision: null, content: [], large: [] };
 
 /** One site in a backup. */
-export interface Saved {
+interface Saved {
   readonly resource: string;
   readonly revision: Revision;
   readonly scope: FileScope;
   /** Its list of files and all contents, each as base64 of gzip. */
   readonly objects: readonly string[];
-  /** Absent up to release 0.4.0, whose revisions have the content. */
+  /** Absent if no deployment has recorded where the content lies. */
   readonly content?: SavedContent;
 }
 
@@ -48,8 +48,8 @@ export interface SavedContent {
   readonly layout: ContentLayout;
   readonly files: readonly FileEntry[];
   readonly data: readonly FileEntry[];
-  /** The paths of both lists that the other host has not had like this. Absent up to 0.9.0. */
-  readonly unshared?: readonly string[];
+  /** The paths of both lists that the other host has not had like this. */
+  readonly unshared: readonly string[];
 }
 
 /** The host that is saved. */

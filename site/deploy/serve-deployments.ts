@@ -24,15 +24,23 @@ import { CertificateService } from "../certificates/serve-certificates.ts";
 import { Stopped, toStop } from "../files/stopped.ts";
 import { AgentLink } from "./agent-link.ts";
 import { compareSites, hasStaticSites } from "./compare-sites.ts";
-import { ask, fetchObjects, type Host, type PeerCall, type Plan, serverOf } from "./deploy-host.ts";
+import {
+  ask,
+  fetchObjects,
+  type Host,
+  type PeerCall,
+  type Plan,
+  readPlan,
+  serverOf,
+} from "./deploy-host.ts";
 import { noteRefused, serveDraft } from "./drafts.ts";
 import { commit, load, prepare, put, type StepContext, undo, until } from "./host-steps.ts";
 import { Leader } from "./leader-steps.ts";
 import { openServer } from "./local-server.ts";
 import { isRunningAlready, listOwnChanges, makePlan } from "./make-plan.ts";
+import { findNewerWork, IDLE_MS, refuseDeployments } from "./refuse-deployments.ts";
+import { testStaged } from "./staged-test.ts";
 
-/** The process ends when it has had nothing to do for this long. */
-const IDLE_MS = 5000;
 const RETRY_MS = 5000;
 const POLL_MS = 100;
 /** Longest time for which the standby keeps a revision about which a person is asked. */
@@ -51,8 +59,11 @@ interface Client {
 }
 
 /** Serves until the agent ends this process. */
-export function serveDeployments(given: Omit<Host, "link" | "openServer">): void {
-  new DeploymentDriver({ ...given, openServer, link: new AgentLink(given.peer) }).begin();
+export function serveDeployments(given: Omit<Host, "link" | "openServer" | "testStaged">): void {
+  const link = new AgentLink<PeerCall>(given.peer);
+  const problem = findNewerWork(given.store);
+  if (problem === null) new DeploymentDriver({ ...given, openServer, testStaged, link }).begin();
+  else refuseDeployments(link, { code: "failed", node: given.node, subject: problem });
 }
 
 /** An undo leaves the leader's files outside the configuration, although they may be the cause. */
@@ -94,7 +105,12 @@ class DeploymentDriver {
           (error: unknown) => ({ stop: toStop(error, node) }),
         ),
       onEnd: () => {
-        store.sweep();
+        try {
+          store.sweep();
+        } catch (error) {
+          // The agent reports this line. Nothing is removed while a list cannot be read.
+          process.stderr.write(`${toStop(error, node).subject}\n`);
+        }
         process.exit(0);
       },
     });
@@ -278,7 +294,7 @@ class DeploymentDriver {
     if (work === "prepare") await fetchObjects(host, [deployment.plan]);
     // A follower may be interrupted before it has the plan, and so before it has changed anything.
     if (!host.store.has(deployment.plan)) return undefined;
-    const plan = host.store.read<Plan>(deployment.plan);
+    const plan = readPlan(host.store, deployment.plan);
     const note: StepContext["note"] = (code, value = "", at = host.node) =>
       this.#tellOperator(deployment, { kind: "note", note: { code, node: at, value: `${value}` } });
     const context: StepContext = { host, plan, deployment, note };
@@ -301,7 +317,7 @@ class DeploymentDriver {
     this.#host.link.tell({ kind: "filesWhole" });
     if (deployment.leader !== node) return;
     const { stop } = deployment;
-    const plan = store.read<Plan>(deployment.plan);
+    const plan = readPlan(store, deployment.plan);
     const hasBegun = hasReached(deployment, "leave", plan.first);
     if (hasBegun) this.#log("deploymentEnded", plan, stop);
     await led?.leader.release();

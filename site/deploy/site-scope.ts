@@ -2,6 +2,7 @@
 
 import type { FileScope } from "../../agent/core/deployment/index.ts";
 import { fitsPattern, isWithin, listParents, NOT_OF_A_SERVER } from "../../base/index.ts";
+import { withMixedTrees } from "../../migrations/index.ts";
 import { pathsOf, withRole } from "../../resource-agents/server-process/site-path.ts";
 import { isBeside, lstatOf, openResolver } from "../files/real-paths.ts";
 import {
@@ -35,7 +36,7 @@ export const NO_HINTS: ContentHints = { roots: [], included: [], former: [] };
 
 /**
  * The scope of a revision. With a layout it leaves the content out, apart from the files in it that
- * the server reads. Without one it has all, as a peer of release 0.4.0 expects.
+ * the server reads. Without one it has the content too.
  */
 export function readScope(source: SiteSource, layout?: ContentLayout): FileScope {
   const own = layout ? withMatches(source, layout.included) : { ...source, contentRoots: [] };
@@ -53,17 +54,11 @@ export function readScope(source: SiteSource, layout?: ContentLayout): FileScope
   const whole = { ...scope, trees, data: [...new Set(data)].sort() };
   if (layout === undefined) return whole;
   const open = scope.trees.filter((tree) => !trees.includes(tree) && !isInRelease(layout, tree));
-  // Only a leader of release 0.9.0 takes such a folder into a revision. It removes nothing there.
-  const itemOf = openItemFinder(items);
-  const follow = openResolver();
-  const mixed = trees.filter((tree) => {
+  const [itemOf, follow] = [openItemFinder(items), openResolver()];
+  return withMixedTrees({ ...whole, shared: [...scope.shared, ...open], content }, (tree) => {
     const item = itemOf(follow(tree).real);
     return item?.isOutside === true && item.form === "tree";
   });
-  return {
-    ...{ ...whole, shared: [...scope.shared, ...open], content },
-    ...(mixed.length > 0 && { mixed }),
-  };
 }
 
 /** True for a path that leads into another folder with each release. */

@@ -5,10 +5,14 @@ import {
   byPath,
   type FileEntry,
   findWithdrawal,
-  listChanges,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
-import { isWithin, listParents } from "../../base/index.ts";
+import { isWithin } from "../../base/index.ts";
+import {
+  listContentAmongFiles,
+  listLeftOfTarget,
+  openContentChanges,
+} from "../../migrations/index.ts";
 import { openWriteTest } from "../../resource-agents/server-process/written-folders.ts";
 import { listContents } from "../files/revision-store.ts";
 import { Stopped } from "../files/stopped.ts";
@@ -50,7 +54,8 @@ export async function agreeOnLayout(
   // Hosts usually have the same configuration, and the hints then tell the target nothing new.
   const isSame = isDeepStrictEqual(hints, toHints(unhinted));
   const target = { ...(isSame ? unhinted : await ask(host, to, { ...asked, ...hints })), node: to };
-  return { layout: joinLayouts(source, target), source, target, site };
+  const layout = joinLayouts(source, target, listLeftOfTarget(source, target));
+  return { layout, source, target, site };
 }
 
 function toHints({ roots, site, places }: HostContent & { readonly site: SiteSource }) {
@@ -176,23 +181,14 @@ export async function listPublished(
     const digest = content || pages;
     if (!digest) return [];
     await fetchObjects(host, [digest]);
-    return store.read(digest);
+    return store.open(digest, openContentChanges);
   };
-  /** Up to release 0.9.0, the files of a revision may lie outside the configuration. */
-  const readAmongFiles = async (before: Revision, revision: Revision) => {
-    const [from, to] = await Promise.all(
-      [before, revision].map(async ({ files }) => {
-        await fetchObjects(host, [files]);
-        return store.readFiles(files).filter((one) => !one.isSingle && back.isContent(one.path));
-      }),
-    );
-    const [old, next] = [byPath(from ?? []), byPath(to ?? [])];
-    const wasDeployed = (path: string) => [path, ...listParents(path)].some((one) => old.has(one));
-    return listChanges(from ?? [], to ?? [])
-      .filter(({ path }) => wasDeployed(path))
-      .map(({ path }) => ({ path, from: old.get(path) ?? null, to: next.get(path) ?? null }));
+  const readAmongFiles = async (from: Revision, to: Revision) => {
+    await fetchObjects(host, [from.files, to.files]);
+    const [before, after] = [store.readFiles(from.files), store.readFiles(to.files)];
+    return listContentAmongFiles({ before, after }, back.isContent);
   };
-  /** A host that has joined since, or has run release 0.5.0, lacks the objects of a revision. */
+  /** A host that has joined since lacks the objects of a revision. */
   const unlessLost = async (reading: Promise<readonly ContentChange[]>) => {
     try {
       const changes = await reading;

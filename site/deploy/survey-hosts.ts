@@ -7,16 +7,15 @@ import {
   type FileChange,
   type FileEntry,
   type FileScope,
-  findTop,
   isContent,
   isData,
   isExcluded,
-  isInTree,
   joinRevisions,
   listChanges,
   type Revision,
   type RevisionList,
 } from "../../agent/core/deployment/index.ts";
+import { isSingleOf, selectConfiguration } from "../../migrations/index.ts";
 import {
   isRenewal,
   keepRenewals,
@@ -52,10 +51,7 @@ import {
 export interface Known {
   readonly current: Revision | undefined;
   readonly restored: Revision | undefined;
-  readonly lists: readonly [
-    other: RevisionList & Partial<Pick<HostHistory, "marks">> & { readonly hasOrigins?: true },
-    own: RevisionList,
-  ];
+  readonly lists: readonly [other: RevisionList & Pick<HostHistory, "marks">, own: RevisionList];
 }
 
 export type Surveyed = Awaited<ReturnType<typeof surveyHosts>>;
@@ -65,23 +61,20 @@ export async function surveyHosts(
   host: Host,
   request: DeployRequest,
   known: Known,
-  layout?: ContentLayout,
+  layout: ContentLayout,
 ) {
   const { current, restored } = known;
   const { store } = host;
   const server = await serverOf(host, request.resource);
   const scope = await server.readScope(layout);
-  const { readAll, isSingleOf, singlesOf } = openRevisionReader(store, scope);
+  const { readAll, singlesOf } = openRevisionReader(store, scope);
   const singles = [...singlesOf(current), ...singlesOf(restored)];
   const [here, there] = await askBoth(host, request, known, { singles, layout });
   const sides = { here: readAll(here.files), there: readAll(there.files) };
   const present = byPath([...sides.there, ...sides.here]);
-  // Revisions of earlier releases have files outside the configuration too.
-  const withoutContent = (revision: Revision | undefined): readonly FileEntry[] =>
-    store.readFiles(revision?.files ?? "").flatMap((one) => {
-      if (!isContent(scope, one.path) || isSingleOf(revision, one)) return one;
-      return present.has(one.path) ? { ...one, isSingle: true } : [];
-    });
+  const isRead = (path: string): boolean => present.has(path);
+  const withoutContent = (one: Revision | undefined): readonly FileEntry[] =>
+    one ? selectConfiguration(one, store.readFiles(one.files), { scope, isRead }) : [];
   const { common, removed } = readShared(
     host,
     request.resource,
@@ -144,23 +137,18 @@ function openRevisionReader(store: RevisionStore, scope: FileScope) {
   // A revision may have files that were excluded later. They are neither removed nor written.
   const readAll = (digest = "") =>
     store.readFiles(digest).filter(({ path }) => !isExcluded(scope, path));
-  // A single file inside a tree is data that a new host got once.
-  const isSingleOf = (revision: Revision | undefined, { path, isSingle }: FileEntry): boolean =>
-    isSingle === true &&
-    !isInTree(scope, path) &&
-    (!isContent(scope, path) || (revision?.content !== undefined && !!findTop(scope, path)));
   const singlesOf = (revision: Revision | undefined) =>
     readAll(revision?.files).flatMap((one) =>
-      one.kind !== "folder" && isSingleOf(revision, one) ? one.path : [],
+      revision && one.kind !== "folder" && isSingleOf(scope, revision, one) ? one.path : [],
     );
-  return { readAll, isSingleOf, singlesOf };
+  return { readAll, singlesOf };
 }
 
 type NamedSurvey = Survey & { readonly node: string };
 
 function describeHost(survey: NamedSurvey, files: readonly FileEntry[], isCurrent: boolean) {
-  const { node, identity = [node], problem, isRefused = false, unread } = survey;
-  const isUnread = (unread?.paths.length ?? 0) > 0;
+  const { node, identity, problem, isRefused, unread } = survey;
+  const isUnread = unread.paths.length > 0;
   return { node, files, identity, isCurrent, isBroken: problem !== "", isRefused, isUnread };
 }
 
@@ -178,8 +166,7 @@ async function findOwned(
 ) {
   const find = async (one: NamedSurvey) => {
     const paths = changesOf(one).flatMap(({ path, how }) => (how === "removed" ? path : []));
-    const isAsked = paths.length > 0 && one.needs !== undefined;
-    const packages = isAsked ? await ask(host, one.node, { kind: "packages", paths }) : {};
+    const packages = paths.length > 0 ? await ask(host, one.node, { kind: "packages", paths }) : {};
     return Object.entries(packages).map(([path, by]) => ({ node: one.node, path, by }));
   };
   return (await Promise.all(hosts.map(find))).flat();
@@ -200,7 +187,7 @@ export function readShared(
 async function fetchRevertedRecord(host: Host, resource: string, { lists: [other, own] }: Known) {
   const { marks, inForce } = other;
   const seen = { mark: readPeerMark(host.stateFolder, resource), inForce: own.inForce };
-  if (marks === undefined || !isReverted({ marks, inForce }, seen)) return undefined;
+  if (!isReverted({ marks, inForce }, seen)) return undefined;
   const digest = await ask(host, host.peer, { kind: "common", resource });
   await fetchObjects(host, [digest]);
   return fromStored(host.store.read(digest));
@@ -211,10 +198,10 @@ async function askBoth(
   host: Host,
   request: DeployRequest,
   { restored, lists }: Known,
-  { singles, layout }: { singles: readonly string[]; layout: ContentLayout | undefined },
+  { singles, layout }: { singles: readonly string[]; layout: ContentLayout },
 ) {
   const { node, peer } = host;
-  const asked = { kind: "survey", resource: request.resource, ...(layout && { layout }) } as const;
+  const asked = { kind: "survey", resource: request.resource, layout } as const;
   const early = ask(host, peer, { ...asked, names: singles }).catch(() => null);
   const withData = lists[0].inForce === 0;
   const own = await ask(host, node, { ...asked, names: restored ? singles : [], withData });
@@ -225,7 +212,7 @@ async function askBoth(
     ...singles,
     ...Object.keys(own.outside),
   ];
-  const paths = (own.wanted ?? []).map(({ path }) => path);
+  const paths = own.wanted.map(({ path }) => path);
   const first = await early;
   const isOfUse =
     first !== null &&
@@ -295,7 +282,7 @@ export function hasCovered(
   asked: Record<"names" | "paths", readonly string[]>,
 ): boolean {
   const names = new Set(survey.names);
-  const present = new Set(survey.wanted?.flatMap(({ path, isHere }) => (isHere ? path : [])));
+  const present = new Set(survey.wanted.flatMap(({ path, isHere }) => (isHere ? path : [])));
   return asked.names.every((one) => names.has(one)) && asked.paths.every((one) => present.has(one));
 }
 

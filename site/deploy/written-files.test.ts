@@ -120,7 +120,7 @@ suite("the data of a server", () => {
   }
 
   test("revisions and backups that have the data as configuration bring none back", async () => {
-    // Nothing tells that these files are data, as under release 0.8.0.
+    // Nothing tells that these files are data.
     pair.put("ip1", { [DATABASE]: "first", "app/uploads": 0o755 });
     await pair.deploy("ip1");
     pair.put("ip1", { [DATABASE]: "second", "app/uploads/second": "", "app/code": "two" });

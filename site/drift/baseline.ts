@@ -11,10 +11,11 @@ import {
   REVISION_FILES_MAX,
 } from "../../agent/core/deployment/index.ts";
 import { listFolder } from "../../linux/host-checks/index.ts";
+import { openCommonPatch, openCommonState } from "../../migrations/index.ts";
 import { PATCH_NAME, readStored, siteFolder, writeStored } from "./site-store.ts";
 
 const COMMON_FILE = "common";
-/** Nothing merges them while the peer runs an older release. */
+/** Nothing merges them while comparisons fail. */
 const PATCHES_MAX = 30;
 
 /** What both hosts have had, by real path; see `Shared`. */
@@ -23,10 +24,10 @@ export interface CommonState {
   readonly removed: ReadonlySet<string>;
 }
 
-/** The same as JSON. Releases up to 0.6.0 have no `removed`. */
+/** The same as JSON. */
 export interface StoredCommon {
   readonly files: readonly (readonly [string, KeyedEntry])[];
-  readonly removed?: readonly string[];
+  readonly removed: readonly string[];
 }
 
 interface Stored extends StoredCommon {
@@ -45,9 +46,9 @@ export function readCommonState(
   const folder = siteFolder(stateFolder, resource);
   // The patches come first: one that is removed meanwhile has been merged.
   const patches = listPatches(folder).flatMap(
-    (name) => readStored<Patch>(join(folder, name)) ?? [],
+    (name) => readStored(join(folder, name), openCommonPatch) ?? [],
   );
-  const stored = readStored<Stored>(join(folder, COMMON_FILE));
+  const stored = readStored(join(folder, COMMON_FILE), openCommonState);
   const { common, removed } = fromStored(
     peerId === undefined || peerId === stored?.peerId ? stored : null,
   );

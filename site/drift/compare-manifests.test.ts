@@ -38,7 +38,7 @@ suite("the comparison of two manifests", () => {
     const state = site.at("state");
     writeCommonState(
       siteFolder(state, "web"),
-      { peerId: "old", files: [...readEqual().common] },
+      { peerId: "old", files: [...readEqual().common], removed: [] },
       [],
     );
     const other = { "www/index": null, "www/welcome": "hello" };

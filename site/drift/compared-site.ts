@@ -118,7 +118,7 @@ export class ComparedSite {
         isSame,
         isProvisional,
         patches,
-        peerMark: peer.marks?.at(-1) ?? 0,
+        peerMark: peer.marks.at(-1) ?? 0,
         isPeerReverted,
         serving,
       });
@@ -132,7 +132,7 @@ export class ComparedSite {
   async #fetchRevertedRecord(own: ManifestVersion, peer: ManifestVersion): Promise<boolean> {
     const [{ calls, stateFolder }, resource, { marks }] = [this.#ports, this.#resource, peer];
     // During a deployment, one host has the new revision before the other.
-    if (marks === undefined || own.isProvisional || peer.isProvisional) return false;
+    if (own.isProvisional || peer.isProvisional) return false;
     const seen = {
       mark: readPeerMark(stateFolder, resource),
       inForce: readInForce(stateFolder, resource),

@@ -10,7 +10,7 @@ export const PLACEHOLDER = "placeholder";
 export interface ManifestEntry extends KeyedEntry {
   /** For a small file that names a host: its digest without that name. */
   readonly anonymous?: string;
-  /** For a file of the configuration: its digest without comments. Release 0.5.0 has none. */
+  /** For a file of the configuration: its digest without comments. */
   readonly bare?: string;
   /** Why its contents are not known. A file that is `too-large` has a digest of samples. */
   readonly unread?: UncomparedReason;
@@ -19,7 +19,7 @@ export interface ManifestEntry extends KeyedEntry {
 export interface ManifestItem extends Omit<InventoryItem, "files" | "bytes"> {
   /** The mount point of a shared item, unless the cluster mounts it. */
   readonly mount?: string;
-  /** The folders above it that keep other users out. Release 0.5.0 does not say. */
+  /** The folders above it that keep other users out. */
   readonly gates?: readonly ClosedFolder[];
 }
 
@@ -27,11 +27,10 @@ export interface Manifest {
   readonly items: readonly ManifestItem[];
   /** By real path. */
   readonly entries: readonly (readonly [string, ManifestEntry])[];
-  /** See `Inventory`. Release 0.5.0 follows all links. */
+  /** See `Inventory`. */
   readonly unfollowed?: readonly string[];
-  /** Release 0.6.0 does not say. */
   readonly ends?: readonly LinkEnd[];
-  /** Release 0.9.0 does not say. */
+  /** Absent: the host has not sampled its data. */
   readonly data?: SiteData;
   /** True: the server refuses its configuration, so the items may be incomplete. */
   readonly isRefused: boolean;

@@ -9,6 +9,7 @@
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { isWithin, type MissingData } from "../../base/index.ts";
+import { type Opener, openAskedPlaces, openDataProgress } from "../../migrations/index.ts";
 import { DATA_PLACES_MAX } from "../inventory/find-stores.ts";
 import type { Hosts } from "./compare-manifests.ts";
 import type { DataSample, SampledPlace } from "./sample-stores.ts";
@@ -23,18 +24,12 @@ const SHARED_ENOUGH = 8;
 const COPY_AFTER_MS = 1000;
 
 type Side = MissingData["from"];
-type Progress = "copied" | Pick<MissingData, "from" | "sinceWallMs">;
 
 /** The databases or the other files of a place, on one host. */
 interface Part {
   readonly from: Side;
   readonly place: SampledPlace;
   readonly isDatabase: boolean;
-}
-
-interface Stored {
-  readonly peerId: string;
-  readonly parts: readonly (readonly [string, Progress])[];
 }
 
 export interface DataComparison {
@@ -53,7 +48,7 @@ export interface DataComparison {
 export function findMissingData(given: DataComparison, nowWallMs: number): readonly MissingData[] {
   const { folder, hosts, peerId, serving } = given;
   if (hosts.here.data === undefined || hosts.there.data === undefined) return [];
-  const stored = readStored<Stored>(join(folder, RECORD_FILE));
+  const stored = readStored(join(folder, RECORD_FILE), openDataProgress);
   const before = new Map(stored?.peerId === peerId && !given.isPeerReverted ? stored.parts : []);
   const parts = new Map(before);
   const missing = new Map<string, MissingData>();
@@ -74,9 +69,9 @@ export function findMissingData(given: DataComparison, nowWallMs: number): reado
     missing.set(key, { name, path, gates, hasDatabase: isDatabase, ...progress });
   }
   const asked = hosts.there.data.places.filter(isOwn).map(({ name }) => name);
-  storeIfChanged(join(folder, ASKED_FILE), asked);
+  storeIfChanged(join(folder, ASKED_FILE), openAskedPlaces, asked);
   if (!given.isProvisional)
-    storeIfChanged(join(folder, RECORD_FILE), {
+    storeIfChanged(join(folder, RECORD_FILE), openDataProgress, {
       peerId,
       parts: [...parts].slice(-4 * DATA_PLACES_MAX),
     });
@@ -148,6 +143,6 @@ function withoutInner(all: readonly MissingData[]): readonly MissingData[] {
 }
 
 /** A scan watches the asked names, so each write of them causes one. */
-function storeIfChanged(path: string, value: Stored | readonly string[]): void {
-  if (!isDeepStrictEqual(readStored(path) ?? [], value)) writeStored(path, value);
+function storeIfChanged<Value>(path: string, open: Opener<Value>, value: Value): void {
+  if (!isDeepStrictEqual(readStored(path, open) ?? [], value)) writeStored(path, value);
 }

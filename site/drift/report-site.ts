@@ -15,13 +15,14 @@ const REPORTED_MAX = { loaded: 3000, others: 200, remarks: 100, places: 2000 };
 const LOADED: readonly ItemRole[] = LOADED_ROLES;
 const DIGEST_CHARACTERS = 16;
 
+type Former = Pick<SiteDifference, "path" | "here" | "there" | "sinceWallMs">;
 type Undated = Omit<SiteDifference, "sinceWallMs">;
 
 /** `before`: the differences of the last report, which keep their times. */
 export function reportSite(
   hosts: Hosts,
   { differences, uncompared }: ManifestComparison,
-  { before, nowWallMs }: { readonly before: readonly SiteDifference[]; readonly nowWallMs: number },
+  { before, nowWallMs }: { readonly before: readonly Former[]; readonly nowWallMs: number },
 ): Omit<SiteReport, "resource" | "folder"> {
   const warned = withoutContents(differences.filter(({ excuse }) => excuse === null));
   const isLoaded = ({ here, there }: PathDifference): boolean =>

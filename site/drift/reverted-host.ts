@@ -6,9 +6,8 @@
  * peer that it has compared with. A peer that no longer has this mark has lost part of its past.
  */
 import { join } from "node:path";
-import { REVISIONS_FOLDER } from "../../agent/core/deployment/index.ts";
-import { parseJson } from "../../base/index.ts";
-import { readText } from "../../linux/host-checks/read-files.ts";
+import { openMarks, openPeerMark } from "../../migrations/index.ts";
+import { readStoredList } from "../inventory/adopted-roots.ts";
 import { readStored, siteFolder, writeStored } from "./site-store.ts";
 
 const MARKS_MAX = 16;
@@ -22,11 +21,6 @@ export interface HostHistory {
   readonly inForce: number;
 }
 
-interface StoredMarks {
-  readonly digest: string;
-  readonly marks: readonly number[];
-}
-
 /** `seen`: the peer's last mark that this host has compared with, and this host's revision. */
 export function isReverted(
   { marks, inForce }: HostHistory,
@@ -38,12 +32,12 @@ export function isReverted(
 }
 
 export function readMarks(stateFolder: string, resource: string): readonly number[] {
-  return readStored<StoredMarks>(join(siteFolder(stateFolder, resource), OWN_FILE))?.marks ?? [];
+  return readStored(join(siteFolder(stateFolder, resource), OWN_FILE), openMarks)?.marks ?? [];
 }
 
 /** Gives the marks, with a new one if the manifest has changed. */
 export function markManifest(folder: string, digest: string): readonly number[] {
-  const stored = readStored<StoredMarks>(join(folder, OWN_FILE));
+  const stored = readStored(join(folder, OWN_FILE), openMarks);
   if (stored?.digest === digest) return stored.marks;
   // The clock keeps a reverted host from making the marks again that it has lost.
   const next = Math.max(Date.now(), (stored?.marks.at(-1) ?? 0) + 1);
@@ -54,14 +48,14 @@ export function markManifest(folder: string, digest: string): readonly number[] 
 
 /** 0: none is known. */
 export function readPeerMark(stateFolder: string, resource: string): number {
-  return readStored<number>(join(siteFolder(stateFolder, resource), PEER_FILE)) ?? 0;
+  return readStored(join(siteFolder(stateFolder, resource), PEER_FILE), openPeerMark) ?? 0;
 }
 
 export function writePeerMark(folder: string, mark: number): void {
-  writeStored(join(folder, PEER_FILE), mark);
+  const path = join(folder, PEER_FILE);
+  if (readStored(path, openPeerMark) !== mark) writeStored(path, mark);
 }
 
 export function readInForce(stateFolder: string, resource: string): number {
-  const list = parseJson(readText(join(stateFolder, REVISIONS_FOLDER, "lists", resource)));
-  return Number(Object(list).inForce ?? 0);
+  return readStoredList(stateFolder, resource)?.inForce ?? 0;
 }

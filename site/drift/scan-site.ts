@@ -3,6 +3,7 @@
 import { type BigIntStats, lstatSync } from "node:fs";
 import { codeOf, isWithin, listParents } from "../../base/index.ts";
 import { openOwnerNames } from "../../linux/host-checks/file-access.ts";
+import { openAskedPlaces } from "../../migrations/index.ts";
 import { hasLabels, readEntry, readLabels } from "../files/read-entry.ts";
 import { lstatOf, openGateLister, unlessChanged } from "../files/real-paths.ts";
 import { walk } from "../files/walk.ts";
@@ -24,8 +25,6 @@ const READING_MAX_MS = 20_000;
 const SMALL_BYTES = 16 * 1024;
 /** File times are coarse: a second change within this time may leave the same stamp. */
 const TIME_STEP_MS = { fine: 20, wholeSeconds: 2000 };
-/** They are not compared here, but a peer of release 0.5.0 would miss them. */
-const SET_ID_BITS = 0o6000;
 const UNREADABLE: ManifestEntry = {
   kind: "file",
   content: "",
@@ -109,7 +108,7 @@ class SiteScanner {
     const { source, mounts, askedFile } = this.#input;
     const watch = (path: string, group: keyof WatchedPaths) => void this.#stat(path, group);
     if (askedFile !== undefined) watch(askedFile, "site");
-    const asked = askedFile === undefined ? null : readStored<readonly string[]>(askedFile);
+    const asked = askedFile === undefined ? null : readStored(askedFile, openAskedPlaces);
     return sampleData({ source, mounts, items, asked: asked ?? [], watch });
   }
 
@@ -156,7 +155,7 @@ class SiteScanner {
     if (entry === null) return null;
     const file = { path, held, isConfig, writtenAtMs: Number(stat.mtimeMs) };
     const digest = entry.kind === "file" && this.#readContent(file, Number(stat.size), group);
-    return Object.assign(entry, digest, { mode: entry.mode | (Number(stat.mode) & SET_ID_BITS) });
+    return Object.assign(entry, digest);
   }
 
   #readContent(file: HeldFile, size: number, group: keyof WatchedPaths): FileDigest {

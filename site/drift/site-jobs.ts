@@ -1,8 +1,14 @@
 /** The jobs of `lb-site`, which keep their large results in the site's folder. */
 import { createHash, randomUUID } from "node:crypto";
 import { dirname, join } from "node:path";
-import { COPY_LISTS, type SiteDifference, type SiteReport } from "../../base/index.ts";
+import { COPY_LISTS, type SiteReport } from "../../base/index.ts";
 import { readText } from "../../linux/host-checks/read-files.ts";
+import {
+  openCommonState,
+  openDifferences,
+  openDigests,
+  openManifest,
+} from "../../migrations/index.ts";
 import { listAdoptedRoots } from "../inventory/adopted-roots.ts";
 import { restartsInPlace } from "../inventory/stateful-servers.ts";
 import { fromStored, readCommonState, toStored, writeCommonState } from "./baseline.ts";
@@ -13,7 +19,7 @@ import type { Manifest } from "./manifest.ts";
 import { ASKED_FILE, findMissingData } from "./missing-stores.ts";
 import { reportSite } from "./report-site.ts";
 import { markManifest, writePeerMark } from "./reverted-host.ts";
-import { type DigestCache, type ScanInput, scanSite } from "./scan-site.ts";
+import { type ScanInput, scanSite } from "./scan-site.ts";
 import {
   MANIFESTS,
   RECORDS,
@@ -40,8 +46,8 @@ export interface ManifestVersion {
   readonly digest: string;
   /** True: it was read during a deployment, which may yet be undone. */
   readonly isProvisional?: boolean;
-  /** See `HostHistory`. Release 0.6.0 has none, and lacks the calls `inForce` and `record`. */
-  readonly marks?: readonly number[] | undefined;
+  /** See `HostHistory`. */
+  readonly marks: readonly number[];
 }
 
 export interface ScanResult extends ManifestVersion {
@@ -97,7 +103,7 @@ function runScan(job: ScanJob): ScanResult {
   const source = { ...job.source, contentRoots: listAdoptedRoots(job.stateFolder, job.resource) };
   const { manifest, cache, watched } = scanSite(
     { ...job, source, askedFile: join(folder, ASKED_FILE) },
-    readStored<DigestCache>(cacheFile) ?? [],
+    readStored(cacheFile, openDigests) ?? [],
   );
   writeStored(cacheFile, cache);
   const stored = writeStored(join(folder, MANIFESTS.here), manifest);
@@ -121,9 +127,11 @@ function runCompare(job: CompareJob, nowWallMs: number): SiteReport {
   const other = job.isSame ? own : readManifest(join(folder, MANIFESTS.there));
   const here = new HostView(own);
   const hosts = { here, there: job.isSame ? here : new HostView(other) };
+  // It is read in any case, because one with a newer format must not be replaced.
+  const recorded = readCommonState(stateFolder, resource, peerId);
   const shared = job.isPeerReverted
-    ? fromStored(readStored(join(folder, RECORDS.there)))
-    : readCommonState(stateFolder, resource, peerId);
+    ? fromStored(readStored(join(folder, RECORDS.there), openCommonState))
+    : recorded;
   const comparison = compareManifests(hosts, shared);
   if (!job.isProvisional) {
     writeCommonState(folder, { peerId, ...toStored(comparison) }, job.patches);
@@ -142,7 +150,7 @@ function runCompare(job: CompareJob, nowWallMs: number): SiteReport {
     replaceFile(join(folder, COPY_LISTS[side]), paths.join(""));
   }
   const lastFile = join(folder, "differences");
-  const before = readStored<readonly SiteDifference[]>(lastFile) ?? [];
+  const before = readStored(lastFile, openDifferences) ?? [];
   const report = reportSite(hosts, comparison, { before, nowWallMs });
   writeStored(lastFile, report.differences);
   const refusal = { name: `the files of ${resource}`, reason: "refused", count: 1 } as const;
@@ -161,7 +169,7 @@ function runCompare(job: CompareJob, nowWallMs: number): SiteReport {
 }
 
 function readManifest(path: string): Manifest {
-  const manifest = readStored<Manifest>(path);
+  const manifest = readStored(path, openManifest);
   if (manifest === null) throw new Error(`${path}: is missing or damaged`);
   return manifest;
 }

@@ -5,6 +5,7 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
+import { type Opener, unlessDamaged } from "../../migrations/index.ts";
 
 /** The folder in the state folder that has one folder for each server. */
 const SITES_FOLDER = "site";
@@ -19,12 +20,19 @@ export function siteFolder(stateFolder: string, resource: string): string {
   return join(stateFolder, SITES_FOLDER, resource);
 }
 
-/** Null for a file that is missing, or damaged by a crash: gzip's checksum tells. */
-export function readStored<Value>(path: string): Value | null {
+/**
+ * Null for a file that is missing, or damaged by a crash: gzip's checksum tells. Throws for a newer
+ * format, so a file is read before it is replaced.
+ */
+export function readStored<Value>(path: string, open: Opener<Value>): Value | null {
+  return unlessDamaged(open(path, unpack(path)));
+}
+
+function unpack(path: string): unknown {
   try {
     return JSON.parse(gunzipSync(readFileSync(path)).toString());
   } catch {
-    return null;
+    return undefined;
   }
 }
 

@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import type { Access, FileEntry } from "../../agent/core/deployment/index.ts";
 import { groupBy, listParents } from "../../base/index.ts";
 import { openOwnerNames, readAccounts } from "../../linux/host-checks/index.ts";
+import { isAclKnown } from "../../migrations/index.ts";
 import { findNewReader, isOpenToAll, type Way } from "../plan/new-readers.ts";
 import { type PlannedAcl, readMembers } from "./keep-acls.ts";
 import { listRecorded } from "./parent-folders.ts";
@@ -52,8 +53,8 @@ export function checkReaders(readable: Readable, planned: ReadonlyMap<string, Pl
     const { acl, former } = planned.get(source.file.path) ?? {};
     const copy = describeCopy(source.file);
     const target = acl === undefined ? copy : { ...copy, file: { ...copy.file, acl } };
-    // Releases up to 0.5.0 record no ACLs, so theirs may be the same as those of this host.
-    const isRecorded = listClosed(source).every(({ mode, acl }) => acl || !(mode & 0o070));
+    // ACLs that are not recorded may be the same as those of this host.
+    const isRecorded = listClosed(source).every(isAclKnown);
     const found = findNewReader(
       { source, target: isRecorded ? target : withoutAcls(target), former },
       members,

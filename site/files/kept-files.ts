@@ -7,6 +7,7 @@ import { basename, dirname, join } from "node:path";
 import type { FileEntry } from "../../agent/core/deployment/index.ts";
 import { parseJson } from "../../base/index.ts";
 import { openOwnerNames, readText } from "../../linux/host-checks/index.ts";
+import { openKeptEntry, unlessDamaged } from "../../migrations/index.ts";
 import { flush } from "./flush.ts";
 import { digestFile, encodeTarget, readPlace } from "./read-entry.ts";
 import { placeOf, unlessChanged } from "./real-paths.ts";
@@ -76,12 +77,9 @@ export function indexKept(
 
 /** The entries of a folder's index, oldest first. */
 export function readKeptIndex(folder: string): readonly KeptEntry[] {
-  return readText(join(folder, KEPT_INDEX))
-    .split("\n")
-    .flatMap((line): readonly KeptEntry[] => {
-      const entry = Object(parseJson(line));
-      return typeof entry.copy === "string" ? [entry] : [];
-    });
+  const path = join(folder, KEPT_INDEX);
+  const lines = readText(path).split("\n");
+  return lines.flatMap((line) => unlessDamaged(openKeptEntry(path, parseJson(line))) ?? []);
 }
 
 /** Creates the folders of a copy. No earlier copy is replaced, also where the kinds differ. */

@@ -12,6 +12,7 @@ import {
   MODE_BITS,
 } from "../../agent/core/deployment/index.ts";
 import { compareText, groupBy, isWithin, listParents } from "../../base/index.ts";
+import { guessParentMode } from "../../migrations/index.ts";
 import { isOpenToAll } from "../plan/new-readers.ts";
 import { readAcls } from "./read-acls.ts";
 import { readText } from "./read-changes.ts";
@@ -97,17 +98,16 @@ export function listMissingParents(
     });
 }
 
-/** For revisions of release 0.3.0: servers read keys as root, so a folder of keys is closed. */
+/** For a folder whose access is not recorded. */
 function guessAccess(
   originals: Parameters<typeof readText>[0],
   files: readonly FileEntry[],
   folder: string,
 ) {
   const below = files.filter(({ path, kind }) => kind === "file" && isWithin(path, folder));
-  const has = (word: string) => (one: FileEntry) => readText(originals, one).includes(word);
-  const isForKeys = below.every(has("-----BEGIN ")) && below.some(has("PRIVATE KEY"));
+  const mode = guessParentMode(below.map((one) => () => readText(originals, one)));
   const owner = `${process.geteuid?.()}:${process.getegid?.()}`;
-  return { mode: isForKeys ? 0o700 : 0o755, owner };
+  return { mode, owner };
 }
 
 /** The access to each folder on the source host. One behind a link has two. */

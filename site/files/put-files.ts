@@ -34,8 +34,8 @@ export interface Putting
   readonly gone: readonly string[];
   /** True for a host's first files: it also gets the data that it lacks. */
   readonly isFirst?: boolean;
-  /** Paths that stay as this host has them; see `Plan`. */
-  readonly written?: readonly string[] | undefined;
+  /** Paths that stay as this host has them. */
+  readonly written?: readonly string[];
   /** The files before and after the plan. Another state is a later edit: it stops, or stays. */
   readonly surveyed?: { readonly files: readonly FileEntry[]; readonly onEdit: "stop" | "leave" };
 }

@@ -20,9 +20,19 @@ import {
   OPEN_DEPLOYMENT,
   type RevisionList,
 } from "../../agent/core/deployment/index.ts";
-import { assert } from "../../base/index.ts";
+import { assert, parseJson } from "../../base/index.ts";
+import { openJsonFile } from "../../linux/json-file.ts";
+import {
+  type Opener,
+  openContentChanges,
+  openDeployment,
+  openDrafts,
+  openFileList,
+  openRevisionList,
+  requireOpened,
+  requireWritable,
+} from "../../migrations/index.ts";
 import type { SiteSource } from "../inventory/index.ts";
-import type { ContentChange } from "../plan/content-changes.ts";
 import { flush, flushCreated } from "./flush.ts";
 import { digestFile } from "./read-entry.ts";
 import { inFolder, namingFolder, placeOf, withOpen } from "./real-paths.ts";
@@ -104,13 +114,20 @@ export class RevisionStore {
     return digest;
   }
 
+  /** An object that was made for the command under way, by either host. */
   read<Value>(digest: string): Value {
     return JSON.parse(fs.readFileSync(this.pathOf(digest), "utf8"));
   }
 
+  /** An object that may have been stored long ago. */
+  open<Value>(digest: string, open: Opener<Value>): Value {
+    const path = this.pathOf(digest);
+    return requireOpened(open(path, parseJson(fs.readFileSync(path, "utf8"))));
+  }
+
   /** The files of a revision; "": there is none. */
   readFiles(digest: string): readonly FileEntry[] {
-    return digest === "" ? [] : this.read(digest);
+    return digest === "" ? [] : this.open(digest, openFileList);
   }
 
   listResources(): readonly string[] {
@@ -118,22 +135,24 @@ export class RevisionStore {
   }
 
   readList(resource: string): StoredList {
-    return readRecord(join(this.#folder, "lists", resource)) ?? { inForce: 0, revisions: [] };
+    return (
+      this.readNamed(join("lists", resource), openRevisionList) ?? { inForce: 0, revisions: [] }
+    );
   }
 
   writeList(resource: string, list: StoredList): void {
-    writeRecord(this.#made("lists", resource), list);
+    writeRecord(this.#made("lists", resource), openRevisionList, list);
   }
 
   readDrafts(resource: string): Drafts {
     const none = { takenBack: [], refused: null };
-    return readRecord(join(this.#folder, DRAFTS_FOLDER, resource)) ?? none;
+    return this.readNamed(join(DRAFTS_FOLDER, resource), openDrafts) ?? none;
   }
 
   writeDrafts(resource: string, drafts: Drafts): void {
     const isEmpty = drafts.takenBack.length === 0 && drafts.refused === null;
-    if (isEmpty) fs.rmSync(join(this.#folder, DRAFTS_FOLDER, resource), { force: true });
-    else writeRecord(this.#made(DRAFTS_FOLDER, resource), { format: 1, ...drafts });
+    if (isEmpty) removeRecord(join(this.#folder, DRAFTS_FOLDER, resource), openDrafts);
+    else writeRecord(this.#made(DRAFTS_FOLDER, resource), openDrafts, { format: 1, ...drafts });
   }
 
   /** Its stamp changes with each deployment. */
@@ -141,25 +160,32 @@ export class RevisionStore {
     return join(this.#folder, "lists");
   }
 
-  readNamed<Value>(name: string): Value | null {
-    return readRecord(join(this.#folder, name));
+  /** Null for a record that does not exist. */
+  openNamed<Value>(name: string, open: Opener<Value>) {
+    return openJsonFile(join(this.#folder, name), open);
   }
 
-  /** Writes a record durably; null removes it. */
-  writeNamed(name: string, value: object | null): void {
+  /** The same, but it throws for a record that is damaged, or has a newer format. */
+  readNamed<Value>(name: string, open: Opener<Value>): Value | null {
+    const opened = this.openNamed(name, open);
+    return opened && requireOpened(opened);
+  }
+
+  /** Writes a record durably; null removes it. It throws if the present one has a newer format. */
+  writeNamed(name: string, open: Opener<unknown>, value: object | null): void {
     const path = join(this.#folder, name);
-    if (value !== null) return void writeRecord(path, value);
-    fs.rmSync(path, { force: true });
+    if (value !== null) return void writeRecord(path, open, value);
+    removeRecord(path, open);
     flush([this.#folder]);
   }
 
   readOpen(): Deployment | null {
-    return this.readNamed(OPEN_DEPLOYMENT);
+    return this.readNamed(OPEN_DEPLOYMENT, openDeployment);
   }
 
   /** Null removes the record. */
   writeOpen(deployment: Deployment | null): void {
-    this.writeNamed(OPEN_DEPLOYMENT, deployment);
+    this.writeNamed(OPEN_DEPLOYMENT, openDeployment, deployment);
   }
 
   /** Removes the objects that no revision needs. Call it while no deployment is under way. */
@@ -172,7 +198,7 @@ export class RevisionStore {
       for (const content of listContents(this.readFiles(digest))) needed.add(content);
     }
     for (const digest of lists.flatMap(({ content, pages }) => content || pages || [])) {
-      const changes = this.has(digest) ? this.read<readonly ContentChange[]>(digest) : [];
+      const changes = this.has(digest) ? this.open(digest, openContentChanges) : [];
       for (const one of [digest, ...listContents(changes.flatMap(({ from }) => from ?? []))])
         needed.add(one);
     }
@@ -205,17 +231,13 @@ export function copyOut(place: string, copy: string): string {
   });
 }
 
-function readRecord<Value>(path: string): Value | null {
-  if (!fs.existsSync(path)) return null;
-  const text = fs.readFileSync(path, "utf8");
-  try {
-    return JSON.parse(text);
-  } catch (cause) {
-    throw new SyntaxError(`${path} is damaged, expected JSON`, { cause });
-  }
+function removeRecord(path: string, open: Opener<unknown>): void {
+  requireWritable(openJsonFile(path, open));
+  fs.rmSync(path, { force: true });
 }
 
-function writeRecord(path: string, value: unknown): void {
+function writeRecord(path: string, open: Opener<unknown>, value: unknown): void {
+  requireWritable(openJsonFile(path, open));
   const temporary = join(dirname(path), ".writing");
   fs.writeFileSync(temporary, JSON.stringify(value), { mode: 0o600, flush: true });
   fs.renameSync(temporary, path);

@@ -1,4 +1,4 @@
-export { listAdoptedRoots, withFormerWriter } from "./adopted-roots.ts";
+export { listAdoptedRoots, readStoredList, withFormerWriter } from "./adopted-roots.ts";
 export { ACME_STATE, openConfigurationTest } from "./configuration.ts";
 export { COPIED_MAX, ENTRIES_MAX, SEED_MAX, takeInventory } from "./inventory.ts";
 export {

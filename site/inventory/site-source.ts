@@ -28,7 +28,7 @@ export interface SiteSource extends SiteOptions {
   /** The words of `deploy_include` and `deploy_exclude`, as typed. */
   readonly included: readonly string[];
   readonly excluded: readonly string[];
-  /** Absent for a built-in server, and up to release 0.8.0. */
+  /** Absent for a built-in server. */
   readonly writer?: ServerWriter;
 }
 

@@ -113,11 +113,6 @@ suite("a deployment of certificates", () => {
     });
   }
 
-  test("a chain is checked beside release 0.5.0 too, which names no authority", () => {
-    const here = has(90, 50, { trial, before: whole.certificate });
-    assert.equal(decideBundle(here, has(50), FACTS).kind, "refuse");
-  });
-
   test("records an older one that is intended as a choice", () => {
     const decision = decideBundle(has(50, 90), has(90), { ...FACTS, allowsOlder: true });
     assert.deepEqual(decision, { kind: "send", over: issued(90) });

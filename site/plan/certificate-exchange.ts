@@ -33,7 +33,7 @@ export interface BundleState {
   readonly fileCount: number;
   /** True if it may be copied unasked: an adopted renewal, or a deployment that the peer missed. */
   readonly isPublished: boolean;
-  /** True if an ACME client renews it. Release 0.5.0 sends none of the members from here on. */
+  /** True if an ACME client renews it. */
   readonly isAutomatic?: boolean;
   /** Only files that are about to be copied or loaded are tried. */
   readonly trial?: Trial;
@@ -98,11 +98,7 @@ export function decideBundle(
 /** The certificate that clients have got so far in the place of that of `source`. */
 export function findFormer(source: BundleState, target: BundleState | null) {
   const isOther = target?.problem === "" && target.digest !== source.digest;
-  const theirs = isOther ? target.certificate : null;
-  // Release 0.5.0 does not say at which authority its chain ends.
-  const isKnownHere =
-    theirs?.authority === undefined && theirs?.fingerprint === source.before?.fingerprint;
-  return (isKnownHere ? null : theirs) ?? source.before;
+  return (isOther ? target.certificate : null) ?? source.before;
 }
 
 function decideWay(

@@ -21,7 +21,7 @@ export interface IncludedPlace {
   readonly links: readonly string[];
   /** The longest start of the path that is a real folder. */
   readonly folder: string;
-  /** True for pages, which are content for every release. */
+  /** True for pages. */
   readonly isContent: boolean;
   /** It is no configuration either, such as the code of an application. */
   readonly isOutside?: true;
@@ -51,7 +51,7 @@ export interface ContentScan {
   readonly files: readonly FileEntry[];
   /** The writable places themselves, and the files of those that are small enough. */
   readonly data: readonly FileEntry[];
-  /** The SQLite files among `data`. Release 0.8.0 does not say. */
+  /** The SQLite files among `data`. */
   readonly databases?: readonly string[];
   /** Paths that exist, and are not in `files`. */
   readonly unlisted: readonly string[];
@@ -77,8 +77,13 @@ export interface ContentLayout {
 /**
  * The layout for copying from `source`. Links are copied as links and their targets under their
  * real paths, except where one host has a folder in place of the link, and keeps it.
+ * `ofTarget` are the parts that stay out for the target's sake.
  */
-export function joinLayouts(source: HostContent, target: HostContent): ContentLayout {
+export function joinLayouts(
+  source: HostContent,
+  target: HostContent,
+  ofTarget = target.left,
+): ContentLayout {
   const others = new Map(target.places.map((one) => [one.path, one]));
   // The target's configuration may be a stock one, so only its roots count.
   const isServed = (other: IncludedPlace | undefined): boolean =>
@@ -91,14 +96,6 @@ export function joinLayouts(source: HostContent, target: HostContent): ContentLa
     ...own,
     ...target.places.filter(({ path, isData }) => isData && !known.has(path)),
   ];
-  // A target of release 0.9.0 keeps a folder with a final slash out of the content.
-  const mirrored = own.flatMap(({ path, isOutside }) => {
-    const other = others.get(path);
-    return isOutside && other && !other.isContent && !other.isOutside ? other.real : [];
-  });
-  const ofTarget = target.left.filter(
-    ({ path, why }) => why !== "other" || !mirrored.some((top) => isWithin(path, top)),
-  );
   const left: readonly LeftContent[] = [
     ...source.left,
     ...ofTarget.map((one) => ({ ...one, isOfTarget: true }) as const),

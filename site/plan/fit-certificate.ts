@@ -5,7 +5,7 @@ import { type DatedCertificate, isValidAt } from "../../base/index.ts";
 export interface NamedCertificate extends DatedCertificate {
   readonly names: readonly string[];
   readonly about: string;
-  /** The authority at which its chain ends; "": it is self-signed. Release 0.5.0 has none. */
+  /** The authority at which its chain ends; "": it is self-signed. Absent: not known. */
   readonly authority?: string;
 }
 

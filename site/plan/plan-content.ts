@@ -97,7 +97,7 @@ export interface ContentPlan {
   /** The common state of the changed paths before. */
   readonly former: readonly FileEntry[];
   /** The source's entries that say who can reach the written files. */
-  readonly folders?: readonly FileEntry[];
+  readonly folders: readonly FileEntry[];
 }
 
 export const NO_CONTENT: ContentPlan = {
@@ -107,6 +107,7 @@ export const NO_CONTENT: ContentPlan = {
   common: [],
   removed: [],
   former: [],
+  folders: [],
 };
 
 /**

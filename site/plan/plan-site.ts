@@ -79,7 +79,7 @@ export interface PairSurvey {
   readonly texts: ReadonlySet<string>;
   /** The text of a file; "" if it is not at hand. */
   readonly readText: (entry: FileEntry) => string;
-  /** Absent if there is none, or a host runs release 0.4.0 or older. */
+  /** Absent if the site has none. */
   readonly content?: ContentSurvey;
   /** For a rollback, the deployments since the restored revision, oldest first. */
   readonly published: readonly PublishedPages[];

@@ -63,8 +63,8 @@ export interface CertificateDuties {
   /** Lineages that came from the peer. They are paused here if no server uses them. */
   readonly brought: readonly string[];
   readonly unused: readonly string[];
-  /** Lineages that need no address, and that this host has renewed. Absent in release 0.5.0. */
-  readonly renewedByDns?: readonly string[];
+  /** Lineages that need no address, and that this host has renewed. */
+  readonly renewedByDns: readonly string[];
   /** The stamps of the files whose change calls for an exchange. */
   readonly watched: Readonly<Record<string, string | null>>;
   /** The bundles that the peer has missed, with the digests that were deployed. */
@@ -84,6 +84,7 @@ export const NO_DUTIES: CertificateDuties = {
   adopted: [],
   brought: [],
   unused: [],
+  renewedByDns: [],
   watched: {},
   owed: {},
   isUnfinished: false,
@@ -103,7 +104,7 @@ export function listCertificateServers(cib: Cib) {
  * Without addresses, a running server decides who serves.
  */
 export function listPaused(
-  { adopted, unused, renewedByDns = [] }: CertificateDuties,
+  { adopted, unused, renewedByDns }: CertificateDuties,
   node: NodeName,
   servers: readonly Pick<DeployedServer, "addresses" | "holders" | "runsOn" | "peerCannotRenew">[],
 ): readonly string[] {

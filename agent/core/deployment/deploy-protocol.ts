@@ -84,7 +84,7 @@ export interface DeployRequest {
     | readonly [former: string, next: string];
 }
 
-/** The request for a comparison. An older release takes each word for `hosts`. */
+/** The request for a comparison. */
 export function compareRequest(
   resource: ResourceId,
   compares: NonNullable<DeployRequest["compares"]>,

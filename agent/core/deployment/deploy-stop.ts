@@ -25,7 +25,6 @@ export type StopCode =
   | "behind"
   | "busy"
   | "peerAway"
-  | "peerOlder"
   | "changed"
   | "diskFull"
   | "failed"

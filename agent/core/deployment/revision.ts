@@ -29,7 +29,7 @@ export interface FileEntry {
   readonly label: string;
   /**
    * The ACL's entries for names and for the owning group, such as `user:anna:r--`. It is not
-   * compared. Absent where it could change no reader, and up to release 0.5.0.
+   * compared. Absent where it could change no reader; see `isAclKnown`.
    */
   readonly acl?: readonly string[];
   /** Only in the common state: whom both hosts have had in the ACL, such as `user:anna`. */
@@ -38,7 +38,7 @@ export interface FileEntry {
   readonly undated?: string;
   /** Taken alone, out of a folder that others use too. Nothing beside it is removed. */
   readonly isSingle?: true;
-  /** For an outermost entry: the folders above it, from the top. Release 0.3.0 stores none. */
+  /** For an outermost entry: the folders above it, from the top. */
   readonly parents?: readonly Access[];
 }
 
@@ -58,8 +58,6 @@ export interface FileScope {
   readonly excluded: readonly string[];
   /** Folders that the server writes to. Nothing in them is replaced or removed. */
   readonly data?: readonly string[];
-  /** For a leader of release 0.9.0: those of the trees that lie outside the configuration. */
-  readonly mixed?: readonly string[];
   /** The places of content. A revision has only those files of them that the server reads. */
   readonly content?: readonly string[];
 }
@@ -92,12 +90,9 @@ export interface Revision {
   readonly configCount?: number;
   /** The balancers and backends that its files use and do not define. */
   readonly undefinedNames?: readonly string[];
-  /**
-   * The digest of its `ContentChange` list if it has changed nothing else; otherwise "". Absent up
-   * to release 0.4.0, where `files` has the content.
-   */
+  /** The digest of its `ContentChange` list if it has changed nothing else; otherwise "". */
   readonly content?: string;
-  /** The same if it has changed the configuration too. Release 0.5.0 does not keep that list. */
+  /** The same if it has changed the configuration too. Absent: that list is not stored. */
   readonly pages?: string;
 }
 

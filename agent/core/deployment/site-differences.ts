@@ -36,7 +36,7 @@ export interface SiteComparison {
   readonly sides: readonly [string, string];
   /** The pages that both sides were asked for. */
   readonly pageCount: number;
-  /** Why there are none. `side` is the one that it is about. Absent: an older release. */
+  /** Why there are none. `side` is the one that it is about. */
   readonly unasked?: {
     readonly why: "notRunning" | "notListening" | "closed" | "proxied" | "noPages" | "unanswered";
     readonly side: string;

@@ -38,7 +38,7 @@ export interface Deployment {
   readonly reached: readonly DeployStep[];
   /** Not null: it is being taken back. */
   readonly stop: DeployStop | null;
-  /** What the steps so far have left undone. Releases up to 0.6.0 do not pass it on. */
+  /** What the steps so far have left undone. */
   readonly left?: readonly LeftPath[];
 }
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { PeerGuardView } from "../model/index.ts";
 import { decideAddresses } from "./decide-addresses.ts";
-import { adoptRight, isGateOpen, noteEcho, revokeGrant } from "./gate.ts";
+import { noteEcho, revokeGrant } from "./gate.ts";
 import { type Fallback, type Guard, initialGuard, NO_ATTEMPT, withFallback } from "./guard.ts";
 import { recordOf, refuseTask, stepGuard } from "./index.ts";
 
@@ -88,14 +88,6 @@ test("a deaf peer whose token is full may hold addresses that it does not name",
     return decideAddresses(unattended, { kind: "evicted", peerOnlyHolds }, NOW).action;
   };
   assert.deepEqual([decide(15), decide(16)], ["keep", "release"]);
-});
-
-test("a guard goes on with the right in a record of release 0.5.0", () => {
-  const { right: _, ...older } = recordOf(NEW);
-  const isOpenLater = (keeping: typeof older.keeping): boolean =>
-    isGateOpen(adoptRight(NEW, { ...older, keeping }, NOW), NOW + 60_000);
-  const terms = ["always", "whileApart", "whileHeard"] as const;
-  assert.deepEqual(terms.map(isOpenLater), [true, true, false]);
 });
 
 suite("a hold-off", () => {

@@ -148,21 +148,11 @@ export function revokeGrant(state: Guard): Guard {
  * which they may be renewed. But they are not removed for one more lifetime, because the first echo
  * or witness lease usually arrives within that time.
  */
-export function adoptRight(state: Guard, record: OwnershipRecord, now: Instant): Guard {
+export function adoptRight(state: Guard, { right }: OwnershipRecord, now: Instant): Guard {
   if (!state.settings.hasWitness) return state;
-  const right = record.right ?? readOlderRight(state, record);
   if (right.limit === null || right.reason === "adopted") return withGranted(state, right);
   const removesAt = Math.max(right.limit.removesAt, now + lifetimeMs(state));
   return withGranted(state, { reason: "adopted", limit: { ...right.limit, removesAt } });
-}
-
-/**
- * Reads the right from a record of release 0.5.0 or older, which stored when a right ends but not
- * its reason. The reasons chosen here are ones that a new agent does not inherit.
- */
-function readOlderRight({ gate }: Guard, { keeping }: OwnershipRecord): HoldRight {
-  if (keeping === "whileApart") return { reason: "peerOff", limit: null };
-  return keeping === "always" ? gate.granted : NO_RIGHT;
 }
 
 /** Summarises, for the ownership record, for how long addresses may be held without an agent. */

@@ -95,12 +95,6 @@ function listAdoptionReports({ fallback, gate }: Guard, { unheard }: OwnershipRe
  * crash loop replaces the guard at every start, and that must not make the guard forget either.
  */
 function adoptRestoring(state: Guard, record: OwnershipRecord, now: Instant): Guard {
-  if (record.restoring === undefined) {
-    // A record of release 0.4.0 lists no clones. That release allowed any address on the loopback
-    // interface to be on both hosts, so those addresses are treated as clones.
-    const onLo = record.addresses.filter(({ place }) => place.nic === "lo");
-    return withFallback(state, { cloned: onLo.map(({ place }) => place.address) });
-  }
   const { restorable, cloned, isPeerFenced, wasRestored, missing, isBound } = record.restoring;
   const held = record.addresses.flatMap((one) =>
     one.state === "held" ? { place: one.place, request: one.request } : [],

@@ -589,7 +589,7 @@ function topLevels(cib: Cib): ReadonlyMap<ResourceId, TopLevel> {
 
 // Outages in which all resources ran, and the service watch saw that clients were not served.
 
-/** Subjects that an earlier release probed only after another probe had raised a doubt. */
+/** Subjects that may have been probed only after another probe had raised a doubt. */
 const ASKED_IN_DOUBT: ReadonlySet<WatchTarget["kind"]> = new Set([
   "clients",
   "largePackets",

@@ -104,10 +104,10 @@ function listAround(
   return [...events.slice(first, index), ...later].filter(({ atWallMs }) => atWallMs <= untilMs);
 }
 
-// Releases up to 0.5.0 record no cause. But their DC plans as soon as it can, so an event after
-// which it stayed idle has not caused a later plan.
+// A stored plan may have no cause; see migrations/README.md. But its DC has planned as soon as it
+// could, so an event after which it stayed idle has not caused a later plan.
 
-/** Events that make those releases plan, with the longest time that an idle DC needs for it. */
+/** Events that make such a DC plan, with the longest time that an idle DC needs for it. */
 const REACTION_MS: Partial<Record<EventCode, number>> = {
   asideEnded: STEP_MS,
   cibCommitted: STEP_MS,

@@ -1,21 +1,14 @@
 /** The last known addresses of the members, so that no query has to wait for a name server. */
 
-import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
-import {
-  asList,
-  asObject,
-  isSameContent,
-  messageOf,
-  parseJson,
-  sortedText,
-} from "../../../base/index.ts";
+import { isSameContent, messageOf, sortedText } from "../../../base/index.ts";
 import { runCommand } from "../../../linux/child-process.ts";
-import { replaceFile } from "../cluster-disk.ts";
+import { openJsonFile } from "../../../linux/json-file.ts";
+import { openWitnessAddresses } from "../../../migrations/index.ts";
+import { replaceFile, WITNESS_ADDRESSES_FILE } from "../cluster-disk.ts";
 import type { Endpoint } from "./connection.ts";
 
-const FILE_NAME = "witness-addresses.json";
 const ADDRESSES_OF_NAME_MAX = 8;
 /** The resolver spends 5 s on each name server that is down, and there may be three. */
 const LOOKUP_MAX_MS = 15_000;
@@ -35,21 +28,25 @@ interface Entry {
   failure: { readonly problem: string; readonly sinceAt: number } | null;
 }
 
+/** Resolves the names of the members, and remembers their addresses. */
 export class AddressBook {
   readonly #entries: readonly Entry[];
   readonly #file: string | null;
   readonly #lookUp: Lookup;
-  #stored: unknown;
+  #stored: Readonly<Record<string, readonly string[]>>;
   #isStoring = false;
 
   /** With a folder, the addresses outlast a restart. */
   constructor(hosts: readonly string[], folder: string | null, lookUp: Lookup = askResolver) {
-    this.#file = folder === null ? null : join(folder, FILE_NAME);
+    const file = folder === null ? null : join(folder, WITNESS_ADDRESSES_FILE);
+    // The file is only a cache: one that cannot be used costs a lookup.
+    const opened = file === null ? null : openJsonFile(file, openWitnessAddresses);
+    this.#file = opened?.kind === "newer" ? null : file;
     this.#lookUp = lookUp;
-    this.#stored = readStored(this.#file);
+    this.#stored = opened?.kind === "opened" ? opened.value : {};
     this.#entries = hosts.map((host) => {
       const name = new URL(host).hostname.replace(/^\[|\]$/g, "");
-      const stored = asList(asObject(this.#stored)[name]).map(String);
+      const stored = Object.hasOwn(this.#stored, name) ? (this.#stored[name] ?? []) : [];
       const addresses = isIP(name) === 0 ? selectAddresses(stored) : [name];
       const lookedUpAt = Number.NEGATIVE_INFINITY;
       return { host, name, addresses, lookup: null, lookedUpAt, failure: null };
@@ -115,15 +112,6 @@ export class AddressBook {
 function selectAddresses(all: readonly string[]): readonly string[] {
   const addresses = new Set(all.filter((one) => isIP(one) !== 0));
   return sortedText([...addresses]).slice(0, ADDRESSES_OF_NAME_MAX);
-}
-
-/** The file is only a cache: one that is missing or damaged costs a lookup. */
-function readStored(file: string | null): unknown {
-  try {
-    return file === null ? null : parseJson(readFileSync(file, "utf8"));
-  } catch {
-    return null;
-  }
 }
 
 /** Not `dns.lookup`: that cannot be cancelled, and the process cannot exit until it has ended. */

@@ -12,7 +12,12 @@ const RECORD = {
   addresses: [],
   unmanaged: [],
   keeping: "whileHeard",
+  right: { reason: "none", limit: null },
   tookOver: false,
+  restoring: {
+    ...{ restorable: [], cloned: [], missing: [] },
+    ...{ isPeerFenced: false, isBound: false, wasRestored: false },
+  },
 } as const;
 
 suite("the file of the ownership record", () => {
@@ -51,12 +56,5 @@ suite("the file of the ownership record", () => {
     assert.equal(flushed("none"), undefined);
     await setImmediate();
     rmSync(obstacle, { recursive: true });
-  });
-
-  test("a record of 0.4.0 has no limit", async () => {
-    new RecordFile(folder, assert.fail).store(() => RECORD);
-    await setImmediate();
-    const { found } = new RecordFile(folder, assert.fail);
-    assert.deepEqual([found?.keeping, found?.right], ["whileHeard", undefined]);
   });
 });

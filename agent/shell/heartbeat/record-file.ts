@@ -1,13 +1,12 @@
 /** The ownership record in the run folder: it outlives processes, and ends with the boot. */
 import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { asObject, messageOf, parseJson } from "../../../base/index.ts";
+import { messageOf } from "../../../base/index.ts";
+import { openJsonFile, setAsideIfNewer } from "../../../linux/json-file.ts";
+import { OWNERSHIP_FORMAT, openOwnership } from "../../../migrations/index.ts";
 import { GUARD_PID_FILE, markOf, OWNERSHIP_FILE, readRunFile } from "../../../proto/guard-files.ts";
 import type { HeartbeatReport, OwnershipRecord } from "../../core/model/index.ts";
 import { hostMonotonicMs } from "./own-process.ts";
-
-/** Changes only if an earlier release would misread the file. */
-const FORMAT = 1;
 
 /** The core's clock begins with the process, so the file has its times on that of the host. */
 const STARTED_AT_HOST_MS = Math.round(hostMonotonicMs() - performance.now());
@@ -39,13 +38,7 @@ export class RecordFile {
   constructor(folder: string | undefined, onWarning: (text: string) => void) {
     this.#folder = folder;
     this.#onWarning = onWarning;
-    const text = folder === undefined ? "" : readRunFile(folder, OWNERSHIP_FILE);
-    const value = parseJson(text);
-    this.found = isStored(value) ? shiftTimes(value, -STARTED_AT_HOST_MS) : null;
-    if (this.found === null && text !== "") {
-      const effect = "each address counts as held until lb-agent has probed it";
-      onWarning(`${join(folder ?? "", OWNERSHIP_FILE)} is damaged; ${effect}`);
-    }
+    this.found = folder === undefined ? null : readRecord(join(folder, OWNERSHIP_FILE), onWarning);
     this.serverPorts = this.found?.serverPorts ?? [];
   }
 
@@ -87,7 +80,7 @@ export class RecordFile {
 
   #writeRecord(): boolean {
     const text = JSON.stringify({
-      format: FORMAT,
+      format: OWNERSHIP_FORMAT,
       ...(this.#read && shiftTimes(this.#read(), STARTED_AT_HOST_MS)),
       serverPorts: this.serverPorts,
       unlogged: this.#unlogged,
@@ -114,14 +107,20 @@ export class RecordFile {
 
 function shiftTimes<Given extends OwnershipRecord>(record: Given, byMs: number): Given {
   const { right } = record;
-  if (right === undefined || right.limit === null) return record;
+  if (right.limit === null) return record;
   const { renewsUntil, removesAt } = right.limit;
   const limit = { renewsUntil: renewsUntil + byMs, removesAt: removesAt + byMs };
   return { ...record, right: { ...right, limit } };
 }
 
-/** Only root writes the file, and replaces it as a whole. */
-function isStored(value: unknown): value is Stored {
-  const { format, addresses, serverPorts } = asObject(value);
-  return format === FORMAT && Array.isArray(addresses) && Array.isArray(serverPorts);
+/** Without a usable record, each address counts as held until the agent has probed it. */
+function readRecord(path: string, onWarning: (text: string) => void): Stored | null {
+  const refusal = setAsideIfNewer(path, OWNERSHIP_FORMAT);
+  if (refusal !== null) onWarning(refusal);
+  const opened = openJsonFile(path, openOwnership);
+  if (opened?.kind === "opened") return shiftTimes(opened.value, -STARTED_AT_HOST_MS);
+  if (opened?.kind === "damaged") {
+    onWarning(`${opened.problem}; each address counts as held until lb-agent has probed it`);
+  }
+  return null;
 }

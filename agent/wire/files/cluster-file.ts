@@ -270,6 +270,13 @@ export function multicastGroupOf(clusterName: string, family: 4 | 6): string {
  */
 export function parseClusterFile(document: unknown): ClusterFile {
   const check = new FileCheck();
+  // The file names no format until a release has to change the meaning of its fields.
+  const { format } = asObject(document);
+  if (typeof format === "number" && format > 1) {
+    const expected = "this release reads up to format 1; upgrade lb-cluster on this host";
+    check.refuse("format", String(format), expected);
+    return { kind: "refused", problems: check.problems };
+  }
   const root = check.fields("cluster.yaml", document, CLUSTER_FILE_FIELDS.file);
   const clusterName = check.text("name", root["name"]);
   if (clusterName !== "" && !isClusterName(clusterName)) {

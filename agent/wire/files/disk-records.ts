@@ -1,7 +1,7 @@
 /** The records of the state folder. */
 import { createHash } from "node:crypto";
 import { asObject, canonicalJson, parseJson, refuseNewerFormat } from "../../../base/index.ts";
-import { ENCLOSED_PARTS, upgradeConfiguration } from "../../../migrations/index.ts";
+import { ENCLOSED_PARTS, openEvent, upgradeConfiguration } from "../../../migrations/index.ts";
 import {
   CHANGE,
   CIB,
@@ -172,15 +172,8 @@ export function encodeEvent(event: ClusterEvent): string {
   return JSON.stringify(event);
 }
 
-/** The event of a line; null: it is cut or damaged. */
+/** The event of a line; null: it is cut or damaged, or has a newer format. */
 export function decodeEvent(line: string): ClusterEvent | null {
-  const found = parseJson(line);
-  return isEvent(found) ? found : null;
-}
-
-function isEvent(found: unknown): found is ClusterEvent {
-  const { id, node, code, atWallMs, atMonotonicMs, fields } = asObject(found);
-  const texts = [id, node, code].every((text) => typeof text === "string");
-  const numbers = [atWallMs, atMonotonicMs].every((number) => typeof number === "number");
-  return texts && numbers && typeof fields === "object" && fields !== null;
+  const opened = openEvent("the journal", parseJson(line));
+  return opened.kind === "opened" ? opened.value : null;
 }

@@ -26,7 +26,7 @@ const GAPS: Readonly<Record<Exclude<BackupGap["why"], "acl">, string>> = {
   unread: "it is too large, or cannot be read safely",
 };
 
-/** The sites in a backup. Backups of releases up to 0.7.0 have no `acls`. */
+/** The sites in a backup. */
 interface SavedSites {
   readonly text: string;
   readonly gaps: readonly BackupGap[];

@@ -19,7 +19,7 @@ import {
   sealCib,
 } from "../../../agent/wire/index.ts";
 import { shellWord, visibleLine } from "../../../base/index.ts";
-import { upgradeConfiguration, withoutOldDefaults } from "../../../migrations/index.ts";
+import { openBackup, upgradeConfiguration, withoutOldDefaults } from "../../../migrations/index.ts";
 import { CtlError, failed, orError, refuseAll, refused, refusedBy } from "../../ctl-error.ts";
 import { hasUnit } from "../../host/agent-process.ts";
 import {
@@ -85,7 +85,7 @@ export async function writeBackup(
   if (there !== undefined && !isForced) {
     throw refused(`${file}: already exists; --force replaces it`);
   }
-  const news = acceptsGaps ? gaps : withoutAccepted(paths.lib, gaps);
+  const news = acceptsGaps ? gaps : withoutAccepted(paths.lib, gaps, (line) => terminal.err(line));
   for (const line of renderGaps(news, "saving")) terminal.err(line);
   if (acceptsGaps) acceptGaps(paths.lib, gaps);
   if (news.some(canAccept)) terminal.err(acceptsGaps ? ACCEPTED : TO_ACCEPT);
@@ -203,30 +203,15 @@ function parseBackup(file: string) {
       `${nameOf(file)}: ${opened.problem}; expected a file written by "lbctl config backup"`,
     );
   }
-  const { texts, cib, revisions, host, access, gaps, acls } = {
-    access: null,
-    gaps: [],
-    acls: [],
-    host: null,
-    texts: null,
-    cib: null,
-    revisions: "",
-    ...Object(opened.content),
-  };
+  const backup = openBackup(nameOf(file), opened.content);
+  if (backup.kind !== "opened") throw refused(backup.problem);
+  const { texts, cib, revisions, host, access, gaps, acls } = backup.value;
   const parsed = parseCib(cib);
   if (parsed.kind === "damaged") throw refusedBy(parsed.problems);
   if (!hasShape(TEXTS, texts) || parseAuthkeys(texts.authkey) === null) {
     throw refused(`${nameOf(file)}: contains no cluster files`);
   }
-  return {
-    texts,
-    cib: upgradeConfiguration(parsed.cib),
-    revisions: String(revisions),
-    host,
-    access,
-    gaps,
-    acls,
-  };
+  return { texts, cib: upgradeConfiguration(parsed.cib), revisions, host, access, gaps, acls };
 }
 
 /** The existing file, even a damaged one, becomes an older generation, so that nothing is lost. */

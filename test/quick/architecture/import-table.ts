@@ -136,7 +136,7 @@ const IMPORT_TABLE: readonly Row[] = [
   // Compares the tables of real kernels.
   { files: "agent/shell/inspector/read-routing.host.test.ts", mayImport: [CORE, "agent/shell/"] },
   { files: CORE, mayImport: [CORE] },
-  { files: MIGRATIONS, mayImport: [MODEL, DEPLOYMENT, "agent/core/configuration/"] },
+  { files: MIGRATIONS, mayImport: [MODEL, DEPLOYMENT, "agent/core/configuration/", SITE_PLAN] },
   { files: PORTS, mayImport: [MODEL] },
   { files: DRIVER, mayImport: [CORE, PORTS, WIRE] },
   { files: WIRE, mayImport: [MODEL, "node:crypto", "node:zlib"] },
@@ -237,7 +237,7 @@ const IMPORT_TABLE: readonly Row[] = [
   },
   { files: "ctl/drill/", mayImport: [API, CORE, WIRE, "ctl/", PAGES, ...OUTSIDE] },
   { files: "ctl/report/", mayImport: [CORE, RECORDING, "ctl/", ...OUTSIDE] },
-  { files: "ctl/", mayImport: [API, CORE, WIRE, ...OUTSIDE] },
+  { files: "ctl/", mayImport: [API, CORE, WIRE, "linux/json-file.ts", ...OUTSIDE] },
   // Runs in a browser: of the product it has types and pure functions alone.
   {
     files: "cockpit/",

@@ -15,7 +15,8 @@ import { writeCib } from "../../../ctl/cib-xml/write/write-cib.ts";
 import { DrainStore } from "../../../linux/drain-state/index.ts";
 import { flatten, readCommandTree } from "../../../packaging/generate/command-tree.ts";
 import { listBuiltInResourceAgents, resourceAgentName } from "../../../resource-agents/index.ts";
-import { copyStoredState, KEPT } from "./stored-state.ts";
+import { lost } from "./lost-members.ts";
+import { copyStoredState, KEPT, PAIRS } from "./stored-state.ts";
 
 interface Surface {
   readonly commands: readonly {
@@ -32,11 +33,6 @@ interface Surface {
 
 /** Only the last release promises its commands, options and agents. */
 const LAST_RELEASE = "0.9.0";
-/** The folders of the stored pairs. A release may have further ones, in folders below its own. */
-const PAIRS = readdirSync(KEPT, { recursive: true, encoding: "utf8" })
-  .filter((path) => basename(path) === "configuration.xml")
-  .map((path) => dirname(path))
-  .toSorted();
 const NODES = ["ip1", "ip2"];
 
 const readJson = (path: string): unknown => JSON.parse(readFileSync(resolve(KEPT, path), "utf8"));
@@ -69,19 +65,6 @@ function listUndocumented(): readonly unknown[] {
 function isSurface(value: unknown): value is Surface {
   if (typeof value !== "object" || value === null) return false;
   return "commands" in value && Array.isArray(value.commands) && "agents" in value;
-}
-
-/** What of the older value is missing or different in the newer one, which may have more. */
-function lost(older: unknown, newer: unknown, path = ""): readonly string[] {
-  if (typeof older !== "object" || older === null) {
-    return Object.is(older, newer) ? [] : [`${path}: ${JSON.stringify(newer)}`];
-  }
-  const has = typeof newer === "object" && newer !== null ? new Map(Object.entries(newer)) : null;
-  if (has === null) return [`${path}: ${JSON.stringify(newer)}`];
-  if (Array.isArray(older) && has.size !== older.length) return [`${path}: ${has.size} entries`];
-  return Object.entries(older).flatMap(([key, value]) =>
-    lost(value, has.get(key), `${path}/${key}`),
-  );
 }
 
 for (const release of PAIRS) {

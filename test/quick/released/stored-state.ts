@@ -29,3 +29,9 @@ export function copyStoredState(release: string, folder: string): void {
     renameSync(join(folder, path), join(folder, dirname(path), name));
   }
 }
+
+/** The folders of the stored pairs. A release may have further ones, in folders below its own. */
+export const PAIRS = readdirSync(KEPT, { recursive: true, encoding: "utf8" })
+  .filter((path) => basename(path) === "configuration.xml")
+  .map((path) => dirname(path))
+  .toSorted();

@@ -15,7 +15,13 @@ import {
   type StepNote,
   stepDeployment,
 } from "../../../agent/core/deployment/index.ts";
-import { ask, fetchObjects, type Host, type Plan } from "../../../site/deploy/deploy-host.ts";
+import {
+  ask,
+  fetchObjects,
+  type Host,
+  type Plan,
+  readPlan,
+} from "../../../site/deploy/deploy-host.ts";
 import { commit, prepare, put, undo } from "../../../site/deploy/host-steps.ts";
 import { listOwnChanges, makePlan } from "../../../site/deploy/make-plan.ts";
 import { restoreRevisions } from "../../../site/deploy/restore-revisions.ts";
@@ -40,6 +46,8 @@ export interface Command extends Partial<DeployRequest> {
   readonly beforePut?: () => void;
   /** The host on which a page breaks after the reload. */
   readonly breaksOn?: Node;
+  /** Gives the plan another form before it is stored. */
+  readonly storesPlanAs?: (plan: Plan) => object;
 }
 
 /** The end of a command. `status` is that of `lbctl`. */
@@ -73,7 +81,13 @@ export class DeployingPair extends SitePair {
 
   /** `lbctl resource deploy`, or with a `revision` `lbctl resource rollback`. */
   async deploy(node: Node, command: Command = {}): Promise<Ending> {
-    const { meanwhile, beforePut: _beforePut, breaksOn: _breaksOn, ...options } = command;
+    const {
+      meanwhile,
+      beforePut: _beforePut,
+      breaksOn: _breaksOn,
+      storesPlanAs: _as,
+      ...options
+    } = command;
     const request: DeployRequest = { ...REQUEST, ...options };
     const notes: StepNote[] = [];
     const end = (stop: DeployStop | null, planned: readonly string[] = []): Ending => {
@@ -133,8 +147,9 @@ export class DeployingPair extends SitePair {
       ip1: { ...idle, node: "ip1", peer: "ip2" },
       ip2: { ...idle, node: "ip2", peer: "ip1" },
     };
+    const digest = this.store(leader).write(given.storesPlanAs?.(plan) ?? plan);
     const begun = {
-      ...{ id: plan.revision.id, leader, plan: this.store(leader).write(plan), reached: [] },
+      ...{ id: plan.revision.id, leader, plan: digest, reached: [] },
       ...{ ahead: listSteps(states[leader], plan.first), stop: null },
     };
     const events: [Node, DeployEvent][] = [[leader, { kind: "begun", deployment: begun }]];
@@ -164,7 +179,8 @@ export class DeployingPair extends SitePair {
           if (step?.work === "leave" && step.node === plan.first) given.beforePut?.();
           const name = step?.work ?? "undo";
           if (name === "leave" || name === "load" || name === "compare") return undefined;
-          return { prepare, put, commit, undo }[name]({ host, plan, deployment, note });
+          const context = { host, plan: readPlan(host.store, digest), deployment, note };
+          return { prepare, put, commit, undo }[name](context);
         };
         const result = await this.#during(node, work).then(
           (left) => ({ stop: null, left: left ?? undefined }),
@@ -201,7 +217,7 @@ export class DeployingPair extends SitePair {
       readSource: async () => this.source(),
       readScope: async (layout?: ContentLayout) => readScope(this.source(), layout),
       readServed: async () => ({ listeners: [], groups: [], logs: [] }),
-      readNeeds: async () => undefined,
+      readNeeds: async () => null,
       findUnread: async () => ({ paths: [], needsRestart: false }),
       findPid: async () => 0,
       needsRestart: () => false,
@@ -224,6 +240,7 @@ export class DeployingPair extends SitePair {
       ...{ node, peer, stateFolder, runFolder: stateFolder, closed: [stateFolder] },
       store: new RevisionStore(join(stateFolder, "revisions")),
       openServer: async () => Object(server),
+      testStaged: async () => "",
       link: {
         call,
         describe: async () => Object({ ...described, holders: [this.holder] }),

@@ -80,18 +80,17 @@ export interface OwnershipRecord {
     /** It has to go, and the kernel has not confirmed that it is gone. */
     | { readonly place: AddressPlace; readonly state: "unknown" }
   )[];
-  /** `never`: see `KeepingTerms.mayKeep`. The others sum up `right` for releases up to 0.5.0. */
+  /** `never`: see `KeepingTerms.mayKeep`. The others sum up `right`. */
   readonly keeping: "never" | "whileHeard" | "whileApart" | "always";
-  /** The agent's last grant, which no restart extends. Absent up to release 0.5.0. */
-  readonly right?: HoldRight;
+  /** The agent's last grant, which no restart extends. */
+  readonly right: HoldRight;
   /** Addresses that may be here without a lifetime; they need no guard. */
   readonly unmanaged: readonly string[];
-  /** See `TookOver`. For release 0.8.0 an unheard takeover is stored as none. */
+  /** See `TookOver`. False for an unheard takeover. */
   readonly tookOver: boolean;
   /** Absent: the addresses are not from an unheard takeover. */
   readonly unheard?: UnheardRank;
-  /** Absent up to release 0.4.0. */
-  readonly restoring?: Required<Pick<KeepingTerms, "restorable" | "cloned" | "isPeerFenced">> & {
+  readonly restoring: Required<Pick<KeepingTerms, "restorable" | "cloned" | "isPeerFenced">> & {
     readonly missing: readonly { readonly place: AddressPlace; readonly request: LeaseRequest }[];
     /** True during a hold-off, in which the guard has guaranteed to add no address. */
     readonly isBound: boolean;

@@ -1,0 +1,133 @@
+/** The records in the folder of revisions, except those of certificates. */
+import type { Deployment, Drafts, PageRecords } from "../agent/core/deployment/index.ts";
+import {
+  COUNT,
+  choice,
+  FLAG,
+  list,
+  mapOf,
+  NUMBER,
+  nullable,
+  object,
+  optional,
+  TEXT,
+} from "../agent/core/model/index.ts";
+import { type Opened, openChecked, TEXTS, upgraded, WORD } from "./opened.ts";
+import {
+  ENTRY_MEMBERS,
+  FILE_ENTRY,
+  LAYOUT,
+  NO_LAYOUT,
+  REVISION,
+  SCOPE,
+  SITE_SOURCE,
+} from "./site-shapes.ts";
+
+const REVISIONS = object({
+  inForce: COUNT,
+  revisions: list(REVISION),
+  scope: optional(SCOPE),
+  site: optional(SITE_SOURCE),
+});
+
+/** `lists/RESOURCE`. Its revisions stay as they were made; see `earlier-revisions.ts`. */
+export function openRevisionList(file: string, stored: unknown) {
+  return openChecked(file, stored, REVISIONS);
+}
+
+const FILE_LIST = list(FILE_ENTRY);
+
+/** An object with the files of a revision. */
+export function openFileList(file: string, stored: unknown) {
+  return openChecked(file, stored, FILE_LIST);
+}
+
+const CHANGES = list(object({ path: TEXT, from: nullable(FILE_ENTRY), to: nullable(FILE_ENTRY) }));
+
+/** An object with the changes that a revision has made to the content. */
+export function openContentChanges(file: string, stored: unknown) {
+  return openChecked(file, stored, CHANGES);
+}
+
+const KEPT = object({ ...ENTRY_MEMBERS, path: TEXT, copy: TEXT });
+
+/** One line in the index of a folder below `kept`. */
+export function openKeptEntry(file: string, stored: unknown) {
+  return openChecked(file, stored, KEPT);
+}
+
+const STEPS = list(
+  object({
+    work: choice(["prepare", "leave", "put", "load", "compare", "commit", "undo"]),
+    node: TEXT,
+  }),
+);
+const DEPLOYMENT = object({
+  id: TEXT,
+  leader: TEXT,
+  plan: TEXT,
+  ahead: STEPS,
+  reached: STEPS,
+  stop: nullable(object({ code: WORD, node: TEXT, subject: TEXT })),
+  left: optional(list(object({ node: TEXT, path: TEXT }))),
+});
+
+/** `open.json`: the deployment under way. */
+export function openDeployment(file: string, stored: unknown): Opened<Deployment> {
+  return openChecked(file, stored, DEPLOYMENT);
+}
+
+const PLAN = object({
+  resource: TEXT,
+  revision: REVISION,
+  revisions: list(REVISION),
+  inForce: TEXT,
+  gone: TEXTS,
+  hosts: list(object({ node: TEXT, scope: SCOPE, files: TEXT, fallback: TEXT, pid: COUNT })),
+  first: TEXT,
+  content: optional(
+    object({ layout: LAYOUT, site: optional(SITE_SOURCE), plan: TEXT, nodes: TEXTS }),
+  ),
+});
+
+/**
+ * The object with the plan of that deployment. The members by which files are written are checked.
+ * A host that was stopped during a deployment takes it back after an upgrade, so the plan may be of
+ * any release. Up to 0.4.0 it has no `content`, and its surveys have fewer members.
+ */
+export function openPlan(file: string, stored: unknown) {
+  return upgraded(openChecked(file, stored, PLAN), (plan) => ({
+    content: { layout: NO_LAYOUT, plan: "", nodes: [], mayDiffer: false, reportsSkipped: false },
+    ...plan,
+    hosts: plan.hosts.map((host) => ({
+      ...{ needs: null, wanted: [], absent: [], identity: [host.node], isRefused: false },
+      ...{ included: [], used: [], unread: { paths: [], needsRestart: false } },
+      ...host,
+    })),
+  }));
+}
+
+const DRAFTS = object({
+  takenBack: list(
+    object({ revision: COUNT, files: TEXT, base: TEXT, isBad: FLAG, path: TEXT, pathCount: COUNT }),
+  ),
+  refused: nullable(object({ stamps: mapOf(nullable(TEXT)) })),
+});
+
+/** `drafts/RESOURCE`: the edits that deployments have stopped. */
+export function openDrafts(file: string, stored: unknown): Opened<Drafts> {
+  return openChecked(file, stored, DRAFTS);
+}
+
+const PAGE = object({
+  page: object({ host: TEXT, port: COUNT, speaks: WORD, site: TEXT, path: TEXT }),
+  found: object({ url: TEXT, own: TEXT, other: TEXT, source: TEXT }),
+});
+const PAGES = object({
+  servers: mapOf(object({ pages: list(PAGE), gapMs: NUMBER, masked: TEXTS })),
+});
+
+/** `differing-pages.json`, by resource. */
+export function openDifferingPages(file: string, stored: unknown): Opened<PageRecords["servers"]> {
+  return upgraded(openChecked(file, stored, PAGES), ({ servers }) => servers);
+}
