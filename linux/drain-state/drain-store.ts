@@ -1,5 +1,4 @@
 /** Holds the drain record in memory, and keeps its file current. */
-import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { DRAIN_RECORD_FILE, messageOf } from "../../base/index.ts";
 import type { AddressEntry } from "../drain-port.ts";
@@ -8,17 +7,16 @@ import {
   DRAIN_FORMAT,
   type DrainRecord,
   digestOf,
+  EMPTY_RECORD,
   readDrainRecord,
   writeDrainRecord,
 } from "./drain-record.ts";
-import { readOlderFiles } from "./older-files.ts";
 
 /** The only writer of one record. A change reaches the kernel by `reconcile`. */
 export class DrainStore {
   readonly #path: string;
   readonly #warn: (problem: string) => void;
   #record: DrainRecord;
-  #olderPaths: readonly string[] = [];
   #isSaved = true;
 
   /** OCF executables run side by side, so each names its `resource` and gets a file of its own. */
@@ -27,11 +25,7 @@ export class DrainStore {
     this.#warn = warn;
     const refusal = setAsideIfNewer(this.#path, DRAIN_FORMAT);
     if (refusal !== null) warn(refusal);
-    const stored = readDrainRecord(this.#path);
-    const older = readOlderFiles(runFolder, resource);
-    this.#record = stored ?? older.record;
-    this.#olderPaths = older.paths;
-    if (older.paths.length > 0) this.update({});
+    this.#record = readDrainRecord(this.#path) ?? EMPTY_RECORD;
   }
 
   get record(): DrainRecord {
@@ -65,8 +59,6 @@ export class DrainStore {
     this.#isSaved = true;
     try {
       writeDrainRecord(this.#path, this.#record);
-      for (const path of this.#olderPaths) rmSync(path, { force: true });
-      this.#olderPaths = [];
     } catch (error) {
       this.#warn(`a restart of the agent would end the drain: ${messageOf(error)}`);
     }

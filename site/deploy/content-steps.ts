@@ -25,7 +25,10 @@ import { readShared } from "./survey-hosts.ts";
 /** Gets all that the changes and their undo need. Gives the entries that this host will write. */
 export async function prepareContent(host: Host, plan: Plan): Promise<readonly FileEntry[]> {
   const { content, revision } = plan;
-  await fetchObjects(host, [content.plan, revision.content || revision.pages || ""].filter(Boolean));
+  await fetchObjects(
+    host,
+    [content.plan, revision.content || revision.pages || ""].filter(Boolean),
+  );
   const { changes, folders } = readOwn(host, plan);
   checkContent(content.layout, changes, host.closed);
   const written = changes.flatMap(({ to }) => to ?? []);

@@ -24,7 +24,7 @@ export const OPEN_DEPLOYMENT = "open.json";
 /** A server, as the agent of this node knows it now. */
 export interface DeployedServer {
   readonly order: OperationRequest;
-  readonly peerIs: "member" | "away" | "older";
+  readonly peerIs: "member" | "away";
   /** True once this node knows what runs on it, and has a DC. */
   readonly isSettled: boolean;
   /** True while operations or a transition are under way. */

@@ -135,26 +135,4 @@ suite("the drain record on a real kernel", function () {
       assert.deepEqual(sh(`cat ${PORTS} ${BIND}`).split("\n"), [ports, bind]);
     });
   }
-
-  test("a drain of release 0.4.0 continues, and leaves nothing behind", () => {
-    const draining = [{ ...DRAIN, connections: 3 }];
-    const record = { format: 1, draining, forwarding: ["vip"], reserved: [40_000] };
-    const table = "table 5405 protocol kernel";
-    sh(`cd /run/lb; echo '${JSON.stringify(record)}' >drains.json
-      note() { nft add table $1 lb_handover_$2_${KEY}
-        printf "5.5 $1 lb_handover_$2_${KEY}" >nft-lb_handover_$2_${KEY}; }
-      note netdev from; note ip opened; note inet silent; nft add table inet lb_cluster_drain
-      ln nft-lb_handover_from_${KEY} nft-lb_handover_from_${digestOf("other")}
-      printf 5.5 >handover-lb_handover_from_${KEY}-begun
-      ip link add ${tunnelNic(KEY)} type vxlan id 1 remote ${PEER} dstport 5407
-      ip link add lb-drain type bridge; ip address add ${IP}/32 dev lb-drain
-      ip link set lb-drain alias lb-cluster,net.ipv4.ip_nonlocal_bind; echo 1 >${BIND}
-      ip route add local default dev lo ${table}
-      ip rule add pref 1 to ${IP} iif eth0 ipproto 6 ${table}; echo 8080,40000,60990 >${PORTS}`);
-    reconcile({});
-    assert.match(sh(TRACES), /lb-drain.*lb_handover_from.*lb_handover_senders.*40000/s);
-    assert.equal(sh("ls /run/lb"), "drains.json");
-    end();
-    assert.equal(sh(TRACES), untouched);
-  });
 });
