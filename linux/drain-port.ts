@@ -34,7 +34,7 @@ export type RuleSpec =
 
 /** The rules of one kind for one address. */
 export interface Rules {
-  /** Null for a table that an older release has loaded. It can be kept or removed. */
+  /** Null for a table whose rules were not recorded. It can be kept or removed. */
   readonly spec: RuleSpec | null;
   readonly ip: string;
   /** Family and name; "" until the reconciler has assigned one. */

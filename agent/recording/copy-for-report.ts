@@ -11,7 +11,7 @@ const DIGEST_MEMBERS = ["digest", "definition", "ancestors", "newer", "configHas
 type Show = (text: string) => string;
 
 /**
- * The copy, up to the first damaged line. Null: an earlier release has left a secret of the
+ * The copy, up to the first damaged line. Null: its writer has left a secret of the
  * configuration in the recording. That cannot be replaced afterwards, because digests cover it.
  */
 export function copyForReport(recording: string, texts: PublicTexts): string | null {

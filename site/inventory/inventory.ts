@@ -297,7 +297,7 @@ class InventoryReader {
       return "writable";
     if (isServed || this.#above.roots.has(real)) return "content";
     if (ACME_STATE.test(real) || isOfCertificates(real)) return "certificates";
-    // An earlier release of a root that is a link lies beside the present one.
+    // The former target of a root that is a link lies beside the present one.
     const isBesideRoot =
       this.#above.roots.has(dirname(real)) && !NOT_OF_A_SERVER.test(dirname(real));
     const isRead = !isTree || isWithin(real, "/etc") || this.#above.files.has(real);
