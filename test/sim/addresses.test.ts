@@ -43,8 +43,14 @@ function moved(
     noteRun(host, order);
   };
   lose(sim, side);
-  sim.runMs(10_000);
-  return { left, runs };
+  // Each retry clears a failcount, so they are collected all along.
+  const failed = new Set<string>();
+  sim.runUntil(sim.timeline.nowMs + 10_000, () => {
+    const failcounts = left.agent?.state().localHistory.failcounts ?? [];
+    for (const { resource } of failcounts) failed.add(resource);
+    return false;
+  });
+  return { left, runs, failed };
 }
 
 for (const [name, lose] of Object.entries(LOSSES)) {
@@ -59,13 +65,9 @@ for (const [name, lose] of Object.entries(LOSSES)) {
     });
 
     test("behind one that fails nothing runs, and nothing else counts as failed", () => {
-      const { left } = moved(lose, (host) => host.troubles.set("ip2 start", "fails"));
+      const { left, failed } = moved(lose, (host) => host.troubles.set("ip2 start", "fails"));
       assert.deepEqual([...left.active.keys()], ["ip"]);
-      const failcounts = left.agent?.state().localHistory.failcounts ?? [];
-      assert.deepEqual(
-        failcounts.map(({ resource }) => resource),
-        ["ip2"],
-      );
+      assert.deepEqual([...failed], ["ip2"]);
     });
   });
 }

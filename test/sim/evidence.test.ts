@@ -100,6 +100,8 @@ suite("a node that is known to be off stays so until it is heard", () => {
     },
     stopped: () => {
       const pair = settled([FENCE_DEVICE]);
+      // The stop would wait for an open connection.
+      pair.active.drains.connections = 0;
       const command = { kind: "stopNode", isWholeCluster: false } as const;
       ask(pair.sim, pair.active.side, { kind: "command", command, by: "test", atWallMs: 0 });
       return pair;
@@ -263,9 +265,9 @@ suite("a witness backs fencing", () => {
     });
   }
 
-  const off: Change = { kind: "setProperties", values: { "witness-backs-fencing": "" } };
+  const off: Change = { kind: "setProperties", values: { "witness-backs-fencing": "false" } };
   const without: Readonly<Record<string, () => ReturnType<typeof settled>>> = {
-    "in a cluster without the property": () => settled([FENCE_DEVICE, off], WITNESS),
+    "in a cluster that has switched it off": () => settled([FENCE_DEVICE, off], WITNESS),
     "by a gateway": () => settled([FENCE_DEVICE], { witness: "gateway" }),
   };
   for (const [name, begin] of Object.entries(without)) {

@@ -12,6 +12,7 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { build } from "esbuild";
+import { firstCib } from "../../agent/core/configuration/index.ts";
 import { OLDEST_PEER } from "../../agent/core/model/index.ts";
 import { messageOf } from "../../base/index.ts";
 import { playScenario } from "./scenario-script.ts";
@@ -58,6 +59,8 @@ function play(text: string, older: Release | null, sides: readonly Side[] = [0, 
   try {
     const trace = playScenario(text, (sim) => {
       if (older !== null) for (const side of sides) sim.programs[side] = older.program;
+      // The simulator of an older release would begin with properties of its own.
+      for (const { disk } of sim.hosts) disk.content.cib = firstCib(["a", "b"]);
       outagesMs = sim.owners.outagesMs;
     });
     const waits = trace.match(/clients are (not )?served/g) ?? [];

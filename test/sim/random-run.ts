@@ -14,8 +14,8 @@ import {
   processFaults,
   TORN_WRITE,
 } from "./faults/process-faults.ts";
+import { chooseProperties } from "./faults/properties.ts";
 import {
-  hasAutoRecovery,
   hasCalmStretches,
   hasWatchdogs,
   isBacked,
@@ -26,12 +26,7 @@ import {
   protectionOf,
 } from "./faults/protection.ts";
 import { networkOf, PROVIDER_FAULT } from "./faults/provider-faults.ts";
-import {
-  hasServiceFaults,
-  hasSilentFaults,
-  SERVES_BADLY,
-  WATCH_ON,
-} from "./faults/service-faults.ts";
+import { hasServiceFaults, hasSilentFaults, SERVES_BADLY } from "./faults/service-faults.ts";
 import {
   breakActiveHost,
   disturbStandby,
@@ -277,14 +272,13 @@ class RandomRun {
     this.sim.fenceDevice.isInForce = isFenced;
     const without = hasWatchdogs(seed) ? WATCHDOG_CHANGES : FIRST_CHANGES;
     const first = isFenced ? [FENCE_DEVICE] : without;
-    const fast = this.#protection === "witness" ? { "witness-fast-takeover": "true" } : {};
-    const values = { "auto-recovery": "true", "witness-promise-timeout": "20s", ...fast };
-    const recovery = hasAutoRecovery(seed) ? [{ kind: "setProperties", values } as const] : [];
-    const isWatched = hasServiceFaults(seed) || this.#focusKind === SERVES_BADLY;
+    const needsMoves = hasServiceFaults(seed) || this.#focusKind === SERVES_BADLY;
+    const values = chooseProperties(seed, needsMoves);
+    const isChanged = Object.keys(values).length > 0;
+    if (isChanged) this.sim.write("world", `the properties are ${JSON.stringify(values)}`);
     const changes = [
       ...first,
-      ...recovery,
-      ...(isWatched ? [WATCH_ON] : []),
+      ...(isChanged ? [{ kind: "setProperties", values } as const] : []),
       ...this.#layout.changes.map((change) => onPath(change, this.sim.network.path)),
     ].map((change) => {
       return isRecorded(seed) ? withPassword(change, 0) : change;

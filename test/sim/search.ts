@@ -10,8 +10,6 @@ interface SearchEvent {
   readonly end?: string;
   /** The protection that it is a fault of. Absent: it happens with any. */
   readonly needs?: string;
-  /** Commands that precede the sequence. */
-  readonly setUp?: readonly string[];
 }
 
 const [WITNESS, DEVICE] = [", with a witness", ", with a fence device"];
@@ -78,12 +76,10 @@ const FURTHER_EVENTS: readonly SearchEvent[] = [
   {
     begin: ["SERVER start fails on b", "SERVER dies on b"],
     end: "SERVER start works again on b",
-    setUp: ["ask a: property auto-recovery is true"],
   },
   {
     begin: ["break way in of b", `run ${FAULT_KNOWN_MS + 500} ms`],
     end: "fix way in of b",
-    setUp: ["ask a: property service-watch is move", "run 1 s"],
   },
 ];
 
@@ -222,7 +218,6 @@ function renderScenario(sequence: Sequence, setting: Setting, tokenMs: number): 
     `cluster of token ${tokenMs} ms, supervised${protection}`,
     ...["start a", "start b", "run 1 s", `create protected ${layout} on a`, "run 2 s"],
     ...(protectionFor(sequence) === WITNESS ? [PROMISE_TIMES_OUT, "run 100 ms"] : []),
-    ...new Set(sequence.events.flatMap(({ setUp = [] }) => setUp)),
     "expect one owner of ip",
     ...sequence.steps.flatMap((step, at) => (at === 0 ? step : [`run ${spacingMs} ms`, ...step])),
     `run ${settlesMs} ms`,

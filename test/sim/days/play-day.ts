@@ -21,7 +21,6 @@ import { rememberFor } from "../../../base/index.ts";
 import { claimOf } from "../../support/rating/claim-of.ts";
 import type { Look } from "../../support/rating/judge-rating.ts";
 import { Dice } from "../dice.ts";
-import { WATCH_ON } from "../faults/service-faults.ts";
 import { ask, FIRST_CHANGES, WARM } from "../faults/workload.ts";
 import { Simulation, TWO_NODE } from "../simulation.ts";
 import type { Host } from "../world/host.ts";
@@ -97,7 +96,7 @@ export function playDay(order: DayOrder): PlayedDay {
     sim.startNode(host.side);
   }
   sim.runMs(SETUP_MS / 2);
-  const changes = [...FIRST_CHANGES, WATCH_ON, ...setOwnPaths(site), ...WARM.changes];
+  const changes = [...FIRST_CHANGES, ...setOwnPaths(site), ...WARM.changes];
   ask(sim, 0, { kind: "apply", changes, isDryRun: false, by: "setup", atWallMs: 0 });
   sim.runMs(SETUP_MS / 2);
   observer.begin();

@@ -1,6 +1,7 @@
 // Planned moves of an address that is handed over, most of them with a fault in their middle.
 
-import type { Change } from "../../../agent/core/model/index.ts";
+import { firstCib } from "../../../agent/core/configuration/index.ts";
+import { type Change, readPropertyText } from "../../../agent/core/model/index.ts";
 import { startDrainTraffic } from "../world/drain-traffic.ts";
 import type { Host } from "../world/host.ts";
 import { otherSide } from "../world/network.ts";
@@ -41,10 +42,9 @@ function beginHandover(context: FaultContext): Lasting | null {
   const target = sim.hosts[otherSide(source.side)].name;
   const move: Change = { kind: "moveResource", id: "ip", node: target, activeOn: [node] };
   const way = dice.pick([standby(node, "on"), move, null]);
-  const drain: Change = {
-    kind: "setProperties",
-    values: { "drain-timeout": dice.pick(["", "8s"]) },
-  };
+  // The drain of a new pair outlasts the fault, so only the short ones reach their limit.
+  const limit = dice.pick([readPropertyText(firstCib([]).properties, "drain-timeout"), "2s", "8s"]);
+  const drain: Change = { kind: "setProperties", values: { "drain-timeout": limit ?? "" } };
   if (!apply(...free, drain, ...(way === null ? [] : [way]))) return null;
   if (way === null) rollRestart(context, [target, node]);
   const endClients = addClients(context, source);

@@ -38,11 +38,6 @@ export function hasWatchdogs(seed: number): boolean {
   return isDense(seed) ? new Dice(seed, "watchdogs").happens(250) : seed % 11 === 7;
 }
 
-/** True for a run with the property `auto-recovery`, as a new cluster has it. */
-export function hasAutoRecovery(seed: number): boolean {
-  return Math.floor(seed / 13) % 2 === 0;
-}
-
 /** True for a run whose pair begins as `lbctl init` and `join` leave it. */
 export function isMadeByInit(seed: number): boolean {
   return isDense(seed) && seed % 4 === 2;

@@ -1,7 +1,6 @@
 // A host that is alive and serves badly: on one host or on both, steadily or flapping. Beside that,
 // all that happens to healthy sites.
 
-import type { Change } from "../../../agent/core/model/index.ts";
 import { HOST_FAULTS, type ServiceFault } from "../world/service-probes.ts";
 import type { FaultContext, FaultKind, Lasting } from "./faults.ts";
 
@@ -12,9 +11,7 @@ export const SERVES_BADLY: FaultKind = {
   begin: beginServiceFault,
 };
 
-export const WATCH_ON: Change = { kind: "setProperties", values: { "service-watch": "move" } };
-
-/** True for the seeds that have the service watch, and its faults among all others. */
+/** True for the seeds whose hosts also serve badly, among all other faults. */
 export function hasServiceFaults(seed: number): boolean {
   return seed % 10 === 2;
 }

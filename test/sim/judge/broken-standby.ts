@@ -1,6 +1,7 @@
 // A standby whose port has long been closed does not take the address from a host that serves, only
 // because that host's agent has failed (docs/reference/failures.md).
 
+import { readProperty } from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";
 import type { Host } from "../world/host.ts";
 import { otherSide } from "../world/network.ts";
@@ -55,7 +56,8 @@ export class BrokenStandby {
     const { network, witness, config, hasOlderRelease } = this.#sim;
     if (network.wellSinceMs === null || witness?.isWell === false) return false;
     if (config.watchdog !== undefined || hasOlderRelease) return false;
-    const isWatched = host.disk.content.cib?.properties["service-watch"] === "move";
+    const { cib } = host.disk.content;
+    const isWatched = cib !== null && readProperty(cib.properties, "service-watch") === "move";
     const isSound = ({ heartbeat, troubles, active }: Host): boolean =>
       heartbeat?.life.isRunning === true && troubles.size === 0 && active.has("copy");
     const areSound = isSound(host) && isSound(owner) && owner.serviceFaults.size === 0;

@@ -7,6 +7,7 @@ import {
   listPrimitives,
   primitivesOf,
   type ResourceId,
+  readProperty,
 } from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";
 import { type Host, isCloned } from "../world/host.ts";
@@ -214,7 +215,7 @@ function takesProof({ hasOlderRelease, fenceDevice }: Simulation, record: HostRe
 }
 
 function isAutoRecovering({ cib }: HostRecord): boolean {
-  return cib?.properties["auto-recovery"] === "true";
+  return cib !== null && readProperty(cib.properties, "auto-recovery");
 }
 
 function hasPeerLease({ sim: { witness }, peer }: Case): boolean {

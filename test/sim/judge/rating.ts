@@ -1,4 +1,4 @@
-// Gives the judge of the rating a client and the agents' statuses, wherever the watch is on.
+// Gives the judge of the rating a client and the agents' statuses.
 
 import { describeStatus } from "../../../agent/core/agent/index.ts";
 import { ratePair } from "../../../agent/core/inspection/index.ts";
@@ -16,7 +16,7 @@ import type { Simulation } from "../simulation.ts";
 import type { Host } from "../world/host.ts";
 import { otherSide, type Side } from "../world/network.ts";
 import { standsStill } from "../world/runner.ts";
-import { isWatched, percentServed, SERVERS } from "../world/service-probes.ts";
+import { percentServed, SERVERS } from "../world/service-probes.ts";
 import { isWorking } from "./headline.ts";
 import { Violation } from "./violation.ts";
 
@@ -127,12 +127,12 @@ export class RatingJudge {
     }
   }
 
-  /** False if more is wrong than the site, or the watch is off. */
+  /** False if more is wrong than the site. */
   #isWhole(): boolean {
     const { hosts, hasOlderRelease } = this.#sim;
     const isWhole = (host: Host): boolean => {
       const state = isWorking(host) ? host.agent?.state() : undefined;
-      return state !== undefined && isWatched(state) && state.ring?.hasPeer === true;
+      return state?.ring?.hasPeer === true;
     };
     return hosts.every(isWhole) && !hasOlderRelease;
   }
@@ -152,5 +152,6 @@ export class RatingJudge {
 function permilleServed(host: Host): number | null {
   const { serviceFaults: faults } = host;
   if (faults.has("night")) return null;
+  if (host.troubles.has("ip path")) return 0;
   return 10 * percentServed(host) * (faults.has("peak") ? PEAK_SERVED : 1);
 }

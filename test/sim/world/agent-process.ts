@@ -13,7 +13,6 @@ import {
   type AgentEvent,
   type ApiReply,
   type ApiRequest,
-  type Cib,
   type ClusterConfig,
   type HeartbeatReport,
   listPrimitives,
@@ -26,7 +25,6 @@ import {
   type Token,
   type TokenFacts,
   type WitnessAnswer,
-  withoutProperties,
 } from "../../../agent/core/model/index.ts";
 import { type Driver, openDriver } from "../../../agent/driver/index.ts";
 import type { Clock } from "../../../agent/ports/index.ts";
@@ -42,7 +40,7 @@ import { Life } from "./life.ts";
 import type { Network } from "./network.ts";
 import { SimulatedPathKeeper } from "./provider.ts";
 import { findDeepTrouble, SimulatedRunner, standsStill } from "./runner.ts";
-import { isWatched, SimulatedProbes } from "./service-probes.ts";
+import { SimulatedProbes } from "./service-probes.ts";
 import type { Appointment, Timeline } from "./timeline.ts";
 import type { SimulatedWitness } from "./witness.ts";
 
@@ -154,8 +152,7 @@ export class AgentProcess {
         localNode: host.name,
         release: host.release,
         configHash: "0",
-        cib:
-          host.disk.content.cib ?? withoutRecovery(firstCib(config.nodes.map(({ name }) => name))),
+        cib: host.disk.content.cib ?? firstCib(config.nodes.map(({ name }) => name)),
         cibNotes: host.disk.content.notes,
         setAside: [],
         ...(host.disk.content.peerMark && { peerMark: host.disk.content.peerMark }),
@@ -348,15 +345,14 @@ export class AgentProcess {
     });
   }
 
-  /** As in a real agent, each ping causes a step. Only two properties act on inspections. */
+  /** As in a real agent, each ping causes a step. */
   #takePing(ping: number): void {
     this.#take({ kind: "timePassed", wallMs: this.#ports.host.wallMs() });
     this.#probes.beat();
     const state = this.#driver.state();
     const isSurveyDue = this.#ports.timeline.nowMs - this.startedAtMs >= FIRST_SURVEY_MS;
     this.#knowsNeighbours ||= isSurveyDue && state.ring?.hasPeer === true;
-    const isInspected = state.cib.properties["auto-recovery"] === "true" || isWatched(state);
-    if (isInspected && ping % PINGS_OF_INSPECTION === 0) this.#inspect(0);
+    if (ping % PINGS_OF_INSPECTION === 0) this.#inspect(0);
   }
 
   #openRunner(): SimulatedRunner {
@@ -575,17 +571,4 @@ export class AgentProcess {
       events.onExit(host, "inOrder");
     });
   }
-}
-
-/** Clusters begin as upgraded ones: the scenarios and seeds that want the property set it. */
-function withoutRecovery(cib: Cib): Cib {
-  const unset = [
-    "auto-recovery",
-    "drain-timeout",
-    "hold-connections",
-    "server-units",
-    "service-watch",
-    "witness-fast-takeover",
-  ];
-  return withoutProperties(cib, unset);
 }

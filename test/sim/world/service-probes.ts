@@ -112,11 +112,6 @@ export interface ProbePorts {
   }) => void;
 }
 
-/** True where the property is set. Other simulated clusters have no server that could be probed. */
-export function isWatched({ cib }: AgentState): boolean {
-  return cib.properties["service-watch"] !== undefined;
-}
-
 /** The share of its clients that a host would serve, if it had the address. */
 export function percentServed({ serviceFaults: faults }: Pick<Host, "serviceFaults">): number {
   const isBroken = (fault: ServiceFault): boolean =>
@@ -152,19 +147,19 @@ export class SimulatedProbes implements ServiceProbes {
   }
 
   probeOffered(): void {
-    const { life, network, peerHost, state, onOffered } = this.#ports;
+    const { life, network, peerHost, onOffered } = this.#ports;
     life.after(2, () => {
       const peer = peerHost();
       const runs = SERVERS.some((id) => peer.active.has(id) && !standsStill(peer, id));
       const works = runs && !peer.isPaused && percentServed(peer) > 0;
-      onOffered(isWatched(state()) ? works && network.isAnswered(1) : null);
+      onOffered(works && network.isAnswered(1));
     });
   }
 
   /** The agent's own beat calls it once a second. */
   beat(): void {
     const state = this.#ports.state();
-    if (!isWatched(state) || isTakeoverNear(state) || this.#isBeating) return;
+    if (isTakeoverNear(state) || this.#isBeating) return;
     this.#follow(state);
     this.#step({ kind: "beat", peer: findPeerClients(state, this.#ports.host.wallMs()) });
     const { site } = this.#ports.host;
@@ -349,6 +344,6 @@ export class SimulatedProbes implements ServiceProbes {
   }
 
   #isLinked(): boolean {
-    return this.#ports.network.cuts.serviceLink[this.#ports.host.side] === 0;
+    return this.#ports.network.isConnected(this.#ports.host.side);
   }
 }
