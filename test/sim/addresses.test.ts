@@ -24,7 +24,7 @@ function apply(sim: Simulation, changes: readonly Change[]): void {
 function moved(
   lose: (sim: Simulation, side: Side) => void,
   prepare: (left: Host) => void,
-): { readonly left: Host; readonly runs: string[] } {
+): { readonly left: Host; readonly runs: string[]; readonly failed: ReadonlySet<string> } {
   const settings = { seed: 3, tokenTimeoutMs: 1000, isSupervised: true, onLine: null };
   const sim = new Simulation({ ...settings, quorum: TWO_NODE });
   sim.startNode(0);
