@@ -61,6 +61,13 @@ export const DEFECTS_OF_A_CUT_OFF_HOST: readonly Defect[] = [
     scenario: "deaf-standby-boots",
   },
   {
+    name: "a claim from a cut that has healed evicts the owner",
+    file: "membership/judge-peer.ts",
+    right: " && !hasCutJustHealed(state, now)",
+    wrong: "",
+    scenario: "cut-heals-amid-a-claim",
+  },
+  {
     name: "an owner gives way to the notices of an isolated host",
     file: "guard/judge-notices.ts",
     right: 'notice.tookOver === "isolated" &&',

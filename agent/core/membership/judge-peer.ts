@@ -12,7 +12,7 @@ import {
   type Peer,
   withReport,
 } from "./membership.ts";
-import { hurryToken, lateLinkMs, suspicionMs } from "./token-timing.ts";
+import { hurryToken, lateLinkMs, receptionTimeoutMs, suspicionMs } from "./token-timing.ts";
 
 /** Updates the ring and the links from the tokens received and the time that has passed. */
 export function judgePeer(state: Membership, now: Instant): MembershipStep {
@@ -51,16 +51,18 @@ function judgeMember(state: Membership, now: Instant): MembershipStep {
   if (peer === null || !isPeerLive(state, now)) {
     return standAlone(state, { reason: "tokenLost", hasPeerReleased: false }, now);
   }
-  const departure = findDeparture(state, peer);
+  const departure = findDeparture(state, peer, now);
   return departure === null ? judgeSuspicion(state, peer, now) : standAlone(state, departure, now);
 }
 
 /** Why a peer that still sends tokens is no longer a member, or null if it still is one. */
-function findDeparture(state: Membership, peer: Peer): AloneCause | null {
+function findDeparture(state: Membership, peer: Peer, now: Instant): AloneCause | null {
   const hasPeerReleased = peer.facts.holds.length === 0;
   if (peer.facts.state === "leaving") return { reason: "goodbye", hasPeerReleased };
   if (peer.facts.state === "unwell") return { reason: "peerUnwell", hasPeerReleased };
-  if (isLeftOut(state, peer)) return { reason: whyLeftOut(state, peer), hasPeerReleased: false };
+  if (isLeftOut(state, peer)) {
+    return { reason: whyLeftOut(state, peer, now), hasPeerReleased: false };
+  }
   if (proposesOtherRing(state, peer)) return { reason: "peerRestarted", hasPeerReleased: false };
   return null;
 }
@@ -69,12 +71,21 @@ function isLeftOut(state: Membership, peer: Peer): boolean {
   return peer.ring.seq > state.ring.seq && !peer.memberIds.includes(state.settings.localId);
 }
 
-function whyLeftOut(state: Membership, peer: Peer): AloneCause["reason"] {
+function whyLeftOut(state: Membership, peer: Peer, now: Instant): AloneCause["reason"] {
   // A peer that left the ring for a local reason has not declared this node lost.
   if (peer.hasWithdrawn) return "peerRestarted";
   // When tokens are lost, chance decides which node times out first. So a timeout on the peer does
   // not cost this node its resources, unless the peer is also taking over.
-  return isPeerTakingOver(state) ? "evicted" : "peerTimedOut";
+  return isPeerTakingOver(state) && !hasCutJustHealed(state, now) ? "evicted" : "peerTimedOut";
+}
+
+/**
+ * True if the peer's tokens have just resumed after a silence. It has made its claim during the
+ * cut, and is about to hear this node. So the agents decide when they meet, as after a longer cut.
+ * If the peer turns out to be deaf, `judgeReception` gives way.
+ */
+function hasCutJustHealed({ lastToken, settings }: Membership, now: Instant): boolean {
+  return lastToken !== null && now - lastToken.arrivingSince < receptionTimeoutMs(settings);
 }
 
 /**
