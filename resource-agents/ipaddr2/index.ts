@@ -195,10 +195,31 @@ async function migrateFrom(
   if (place.kind !== "place") return failed(statusOf(place), place.reason);
   const { request } = place;
   await context.drains?.untilIdle();
-  if (!isOnSegment(settings))
-    return arrive(context, settings, () => add(context, settings, request, held));
+  if (!isOnSegment(settings)) return arriveOffSegment(context, settings, request, held);
   const problem = held.length > 0 ? null : await forwardOld(context, settings, request);
   return reportCut(context, await take(context, settings, request, held), problem);
+}
+
+/**
+ * Waits for the network to follow. No monitor runs in those seconds, so an address that somebody
+ * removes is put back here: after a success the source lets go, and this host ends its own drain.
+ */
+async function arriveOffSegment(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+  request: AddressRequest,
+  held: readonly KernelAddress[],
+): Promise<ResourceAgentResult> {
+  const rings = context.addresses.countRings?.();
+  const arrived = await arrive(context, settings, () => add(context, settings, request, held));
+  if (arrived.status !== OCF_STATUS.ok) return arrived;
+  if ((await heldAddresses(context, settings)).length > 0) return arrived;
+  // The cluster itself may have removed it, and the peer may have gone on alone.
+  const isOutdated = context.addresses.countRings?.() !== rings || context.isChangeWaiting?.();
+  if (isOutdated || context.signal.aborted) return arrived;
+  context.log(`ip "${settings.ip}": removed while it was arriving, and put back`, "warning");
+  const again = await add(context, settings, request, []);
+  return again.status === OCF_STATUS.ok ? arrived : again;
 }
 
 /** Finds the source on the link, and forwards its connections to it. Null, or why they are cut. */

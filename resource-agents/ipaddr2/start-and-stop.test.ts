@@ -189,6 +189,49 @@ suite("IPaddr2: a stop that ends a planned move", () => {
   }
 });
 
+suite("IPaddr2: an address that is removed while a planned move waits for the network", () => {
+  let runFolder: string;
+  setup(() => {
+    runFolder = mkdtempSync(join(tmpdir(), "lb-arrival-"));
+  });
+  teardown(() => rmSync(runFolder, { recursive: true, force: true }));
+
+  for (const [name, meanwhile, expected] of [
+    ["is put back", {}, [0, true]],
+    ["fails the move if it cannot be put back", { refusal: "no lease" }, [1, false]],
+    ["stays away after a change of the ring", { rings: 2 }, [0, false]],
+    ["stays away while a stop is waiting", { isStopWaiting: true }, [0, false]],
+  ] as const) {
+    test(name, async () => {
+      const { context } = hostWithAddress(runFolder);
+      let world: { refusal?: string; rings?: number; isStopWaiting?: boolean } = {};
+      let isHeld = false;
+      const addresses: AddressTable = {
+        ...context.addresses,
+        list: async () => [{ ...ON_ETH0, ip: "192.0.2.2" }, ...(isHeld ? [ON_ETH0] : [])],
+        hold: async () => {
+          isHeld = world.refusal === undefined;
+          return world.refusal ?? null;
+        },
+        countRings: () => world.rings ?? 1,
+      };
+      const result = await IPADDR2_AGENT.migrateFrom?.({
+        ...context,
+        parameters: { ...context.parameters, assign_command: "assign", owner_command: "owner" },
+        node: "ip2",
+        addresses,
+        isChangeWaiting: () => world.isStopWaiting === true,
+        run: async () => {
+          if (isHeld) [isHeld, world] = [false, meanwhile];
+          return { kind: "exited", status: 0, stdout: "ip2", stderr: "" };
+        },
+        wait: () => new Promise((resolve) => setImmediate(resolve)),
+      });
+      assert.deepEqual([result?.status, isHeld], expected, result?.reason);
+    });
+  }
+});
+
 /** A host that has the address; `rules`: what nft was told. */
 function hostWithAddress(runFolder: string) {
   const rules: string[] = [];

@@ -99,6 +99,7 @@ export interface AddressCall {
   readonly hold: (then: Told) => void;
   readonly release: (then: () => void) => void;
   readonly isLeased: () => boolean;
+  readonly countRings: () => number;
   readonly announce: () => void;
   /** True when the other host answers for the address, asked for in that time. */
   readonly isOwnedElsewhere: (waitMs: number) => boolean;
@@ -128,8 +129,7 @@ export function actOnAddress(call: AddressCall, done: Done): void {
       else take(call, later(call, call.path.startMs, done));
       return;
     case "migrate_from":
-      if (!isHere && drainLimitOf(order)) host.drains.noteForwarding(order.resource);
-      take(call, (end) => (end.reason === "" ? arrive(call, done) : done(end)));
+      migrateFrom(call, done);
       return;
     case "migrate_to":
       if (isHere) host.handovers.mark(order.resource);
@@ -156,6 +156,20 @@ export function repairAddress(call: AddressCall, done: Done): void {
     if (isOwned || call.isAborted()) done(endOf("in use elsewhere"));
     else take(call, done);
   });
+}
+
+/** An address that is removed while the network follows is put back, as in `arriveOffSegment`. */
+function migrateFrom(call: AddressCall, done: Done): void {
+  const { host, order, path } = call;
+  const isHere = (): boolean => host.active.has(order.resource);
+  const rings = call.countRings();
+  const putBack: Done = (end) => {
+    const isOutdated = call.countRings() !== rings || call.isChangeWaiting() || call.isAborted();
+    if (end.reason !== "" || path.hasArp || isHere() || isOutdated) done(end);
+    else take(call, done);
+  };
+  if (!isHere() && drainLimitOf(order)) host.drains.noteForwarding(order.resource);
+  take(call, (end) => (end.reason === "" ? arrive(call, putBack) : done(end)));
 }
 
 /** The target of a handover waits for the network, as `awaitProvider` does. */

@@ -367,6 +367,7 @@ export class AgentProcess {
       holdLease: (ip, then) => this.#leases.hold(ip, then),
       releaseLease: (ip, then) => this.#leases.release(ip, then),
       isLeased: (ip) => this.#leases.isLeased(ip),
+      countRings: () => this.#leases.ringCount,
       isOwnedElsewhere: (ip, waitMs) =>
         network.path.hasArp &&
         peerHost().answersFor(ip) &&

@@ -20,6 +20,7 @@ export interface LeaseClientPorts {
 
 /** One client for each heartbeat process. */
 export class LeaseClient {
+  ringCount = 0;
   readonly #ports: LeaseClientPorts;
   readonly #requests = new Map<number, Told>();
   readonly #leased = new Set<string>();
@@ -45,6 +46,7 @@ export class LeaseClient {
         this.#requests.delete(report.requestId);
         return true;
       case "ringChanged":
+        this.ringCount += 1;
         this.#rings = noteLeaseRing(this.#rings, report);
         return false;
       default:

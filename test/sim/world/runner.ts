@@ -82,6 +82,8 @@ export interface RunnerPorts {
   readonly holdLease: (ip: string, then: Told) => void;
   readonly releaseLease: (ip: string, then: () => void) => void;
   readonly isLeased: (ip: string) => boolean;
+  /** Number of rings that the heartbeat process has reported. */
+  readonly countRings: () => number;
   readonly provider: SimulatedProvider;
   readonly path: () => SimulatedPath;
   /** True when the other host answers for the address, asked for in that time. */
@@ -402,6 +404,7 @@ export class SimulatedRunner implements OperationRunner {
       hold: (then) => this.#holdInOrder(job.orderId, ip, then),
       release: (then) => releaseLease(ip, then),
       isLeased: () => isLeased(ip),
+      countRings: this.#ports.countRings,
       provider: this.#ports.provider,
       isChangeWaiting: () =>
         this.#laneOf(order.resource).queue.some((one) => endsRecurring(one.order.operation)),
