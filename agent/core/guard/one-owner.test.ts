@@ -88,6 +88,27 @@ suite("guard: one owner", () => {
     });
   }
 
+  for (const tookOver of [false, true] as const) {
+    test(`an owner that took over ${tookOver} defends its address against an isolated peer`, () => {
+      const holder = new Holder(2);
+      holder.post({ kind: "ownersViewed", view: { agreedIn: null, handed: [], tookOver } });
+      holder.peerSays = [{ nic: "e0", addresses: ADDRESS, tookOver: "isolated" }];
+      assert.equal(holder.run(5000), 1);
+    });
+  }
+
+  test("of two isolated owners that hear each other, only the lower node id stays", () => {
+    const [lower, higher] = [new Holder(1), new Holder(2)];
+    const view = { agreedIn: null, handed: [], tookOver: "isolated" } as const;
+    for (const holder of [lower, higher]) holder.post({ kind: "ownersViewed", view });
+    for (let ms = 0; ms < 3000; ms += ROUND_MS) {
+      lower.peerSays = higher.guard.holdings.length > 0 ? higher.said : [];
+      higher.peerSays = lower.said;
+      for (const holder of [lower, higher]) holder.run(ROUND_MS);
+    }
+    assert.deepEqual([lower.guard.holdings.length, higher.guard.holdings.length], [1, 0]);
+  });
+
   test("a notice after a gap is no proof that the peer is deaf: it may have stood still", () => {
     const holder = new Holder(1);
     const notices = [{ nic: "e0", addresses: ADDRESS, tookOver: false }];
