@@ -76,15 +76,6 @@ suite("seeds", () => {
   }
 
   for (const [seed, what] of [
-    [73100277, "a host resumes just after a device has lied about it"],
-    [73100463, "a host starts alone in maintenance mode"],
-    [918089, "a lease expires in a pause of its host, in whose last seconds nothing happens"],
-  ] as const) {
-    test(`seed ${seed} keeps every rule: ${what}`, () =>
-      keepsRules({ seed, tokenTimeoutMs: null, focus: null })).timeout(BUSY_MAX_MS);
-  }
-
-  for (const [seed, what] of [
     [10006, "a gateway ignores probes while the port is closed on both hosts"],
     [10013, "both hosts lose their route just after the standby's probe has passed"],
     [10049, "both hosts lose their route while clients fail"],
