@@ -68,6 +68,13 @@ export const DEFECTS_OF_A_CUT_OFF_HOST: readonly Defect[] = [
     scenario: "cut-heals-amid-a-claim",
   },
   {
+    name: "probes that failed during a cut wait for their usual turn",
+    file: "service-watch/probe-schedule.ts",
+    right: "askedAt < prober.peerBackAt",
+    wrong: "false",
+    scenario: "offer-after-a-cut-of-the-standby",
+  },
+  {
     name: "an owner gives way to the notices of an isolated host",
     file: "guard/judge-notices.ts",
     right: 'notice.tookOver === "isolated" &&',

@@ -95,6 +95,8 @@ function isDueClosely(prober: Prober, turn: Turn, now: Instant): boolean {
   if ((turn.isHeld || isWantedThere) && isSafe(prober, turn, now)) return true;
   if (!turn.isHeld && isToBeCompared(context, turn, now)) return true;
   if (askedAt === NEVER && prober.troubledPages.includes(probe.key)) return true;
+  // This host may have been cut off. What failed then must not keep it from being ready for long.
+  if (turn.failures > 0 && askedAt < prober.peerBackAt) return true;
   // A prefix has no lane, so nothing else might find that it works again.
   if (isOnDemand(probe) && turn.failures > 0 && now - askedAt >= TROUBLE.forMs) return true;
   // The longer a prefix is silent, the rarer are the looks at its backends.

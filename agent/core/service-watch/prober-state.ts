@@ -120,6 +120,8 @@ export interface Prober {
   readonly beatDueAt: Instant | null;
   readonly stoodStillAt: Instant;
   readonly lossAt: Instant;
+  /** The last time at which the peer came back. */
+  readonly peerBackAt: Instant;
   readonly nextId: number;
 }
 
@@ -154,6 +156,7 @@ export const NO_PROBES: Prober = {
   beatDueAt: null,
   stoodStillAt: NEVER,
   lossAt: NEVER,
+  peerBackAt: NEVER,
   nextId: 1,
 };
 

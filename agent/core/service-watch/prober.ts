@@ -46,7 +46,10 @@ export function stepProber(prober: Prober, event: ProberEvent, now: Instant): Pr
     case "planned": {
       const contexts = { before: prober.context, next: event.context };
       const closedPorts = followServers(prober.closedPorts, contexts, now);
-      return plan(change(step, { context: event.context, closedPorts }), prober.otherPorts, now);
+      const isPeerBack = !hasPeer(prober.context) && hasPeer(event.context);
+      const peerBackAt = isPeerBack ? now : prober.peerBackAt;
+      const changed = change(step, { context: event.context, closedPorts, peerBackAt });
+      return plan(changed, prober.otherPorts, now);
     }
     case "focused":
       return sendDue(change(step, { focus: event.focus }), now);
@@ -62,6 +65,10 @@ export function stepProber(prober: Prober, event: ProberEvent, now: Instant): Pr
     case "replied":
       return reportPages(noteReply(step, event, now), now);
   }
+}
+
+function hasPeer(context: Prober["context"]): boolean {
+  return context?.addresses.some(({ peerIp }) => peerIp !== "") === true;
 }
 
 /** Clients are counted where an address is. The peer tells what to expect of them. */
