@@ -934,7 +934,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "the node that times out second is evicted",
     file: "membership/judge-peer.ts",
-    right: 'isPeerTakingOver(state) ? "evicted" : "peerTimedOut"',
+    right: 'isPeerTakingOver(state) && !hasCutJustHealed(state, now) ? "evicted" : "peerTimedOut"',
     wrong: '"evicted"',
     scenario: "lost-heartbeats-evict-nobody",
   },
