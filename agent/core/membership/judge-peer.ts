@@ -12,7 +12,7 @@ import {
   type Peer,
   withReport,
 } from "./membership.ts";
-import { hurryToken, lateLinkMs, receptionTimeoutMs, suspicionMs } from "./token-timing.ts";
+import { hurryToken, lateLinkMs, missedTokenMs, suspicionMs } from "./token-timing.ts";
 
 /** Updates the ring and the links from the tokens received and the time that has passed. */
 export function judgePeer(state: Membership, now: Instant): MembershipStep {
@@ -85,7 +85,7 @@ function whyLeftOut(state: Membership, peer: Peer, now: Instant): AloneCause["re
  * If the peer turns out to be deaf, `judgeReception` gives way.
  */
 function hasCutJustHealed({ lastToken, settings }: Membership, now: Instant): boolean {
-  return lastToken !== null && now - lastToken.arrivingSince < receptionTimeoutMs(settings);
+  return lastToken !== null && now - lastToken.arrivingSince < missedTokenMs(settings);
 }
 
 /**
