@@ -6,7 +6,14 @@ import { text as readToEnd } from "node:stream/consumers";
 import { messageOf, visibleLine } from "../base/index.ts";
 import type { AgentStart } from "./core/agent/index.ts";
 import { firstCib, parseCib } from "./core/configuration/index.ts";
-import { type Cib, emptyCib, RELEASE, renderProblem } from "./core/model/index.ts";
+import {
+  type Cib,
+  emptyCib,
+  fillProperties,
+  RELEASE,
+  renderProblem,
+  WRITTEN_DEFAULTS,
+} from "./core/model/index.ts";
 import type { NodeSettings } from "./node/node-parts.ts";
 import { openEvents, tellJournal } from "./node/open-events.ts";
 import { runNode } from "./node/run-node.ts";
@@ -161,12 +168,13 @@ function readCib(
   if (onDisk.kind === "absent") return { cib: firstCib(nodes), problem: null };
   const found = onDisk.kind === "found" ? onDisk.cib : onDisk.recovered;
   const damage = onDisk.kind === "damaged" ? onDisk.problem : null;
-  if (found === null) return { cib: emptyCib(nodes), problem: damage };
+  const empty = fillProperties(emptyCib(nodes), WRITTEN_DEFAULTS);
+  if (found === null) return { cib: empty, problem: damage };
   const parsed = parseCib(found);
   if (parsed.kind === "cib") return { cib: parsed.cib, problem: damage };
   const [first] = parsed.problems;
   const problem = first === undefined ? "not understood" : renderProblem(first);
-  return { cib: emptyCib(nodes), problem: damage ?? problem };
+  return { cib: empty, problem: damage ?? problem };
 }
 
 function end(status: number, lines: readonly string[]): never {

@@ -2,7 +2,31 @@
  * The cluster configuration: `cib.json`, its older generations, copies that were set aside, backups
  * and exports. No step changes the stamp, which the nodes compare and the lineage remembers.
  */
-import { type Cib, type NameValues, withDescriptions } from "../agent/core/model/index.ts";
+import {
+  type Change,
+  type Cib,
+  type CibNotes,
+  fillChanges,
+  fillProperties,
+  isLeftToSets,
+  type NameValues,
+  withDescriptions,
+} from "../agent/core/model/index.ts";
+
+/**
+ * The meaning of these properties, up to 0.9.0, while they are unset. It is also their meaning in
+ * every file and message, because this release writes them out.
+ */
+const OLD_DEFAULTS: NameValues = {
+  "auto-recovery": "false",
+  "drain-timeout": "2s",
+  "hold-connections": "false",
+  "server-units": "false",
+  "service-watch": "warn",
+  "witness-backs-fencing": "false",
+  "witness-fail-static": "false",
+  "witness-fast-takeover": "false",
+};
 
 /** The records that releases up to 0.9.0 enclose in `cib.json`, for what older ones refuse. */
 export const ENCLOSED_PARTS = [
@@ -19,14 +43,50 @@ export interface EnclosedParts {
   readonly later?: NameValues;
 }
 
-/** A configuration that any release has stored, in today's form and with the same meaning. */
+/** A configuration that any release has stored or sent, in today's form and with its meaning. */
 export function upgradeConfiguration(cib: Cib, { newer = {}, later }: EnclosedParts = {}): Cib {
   const { alerts, descriptions = {} } = newer;
   const properties = { ...cib.properties, ...newer.properties, ...later };
   // A map, because an id such as `constructor` is also a member of every object.
   const texts = new Map(Object.entries(descriptions));
-  const whole = { ...cib, properties, ...(alerts && { alerts }) };
+  const whole = fillProperties({ ...cib, properties, ...(alerts && { alerts }) }, OLD_DEFAULTS);
   return withDescriptions(whole, ({ id, description }) => texts.get(id) ?? description);
+}
+
+/** The same for the notes beside it, which may have a configuration to go back to. */
+export function upgradeNotes(notes: CibNotes): CibNotes {
+  const { unconfirmed } = notes;
+  if (unconfirmed === null) return notes;
+  const without = upgradeConfiguration(unconfirmed.without);
+  return { ...notes, unconfirmed: { ...unconfirmed, without } };
+}
+
+/** The same for changes to `cib`: only up to 0.9.0 do they leave those properties unset. */
+export function upgradeChanges(changes: readonly Change[], cib?: Cib): readonly Change[] {
+  return fillChanges(changes, OLD_DEFAULTS, cib?.propertySets);
+}
+
+/**
+ * The old defaults that hold in `cib` although they cannot be written out, so that a peer of 0.9.0
+ * has the same values. An absent `protect-edits` awaits its correction, and must not look like a
+ * choice. A property that is left to a set needs a value while the rule of that set does not hold.
+ */
+export function findUnwrittenValues({ properties, propertySets }: Cib): NameValues {
+  const ofSets = Object.entries(OLD_DEFAULTS).filter(([name]) => isLeftToSets(name, propertySets));
+  const unset = [...ofSets, ["protect-edits", "false"] as const].filter(
+    ([name]) => !Object.hasOwn(properties, name),
+  );
+  return Object.fromEntries(unset);
+}
+
+/**
+ * True for the attributes of an XML export of a release up to 0.9.0. No Pacemaker has that feature
+ * set together with that schema, and later exports name their client.
+ */
+export function isOldExport(attribute: (name: string) => string | null): boolean {
+  const isOurs =
+    attribute("crm_feature_set") === "3.0.13" && attribute("validate-with") === "pacemaker-3.9";
+  return isOurs && attribute("update-client") === null;
 }
 
 const ADDED_PROPERTIES = {

@@ -13,7 +13,15 @@ export {
   openCertificates,
   withAuthority,
 } from "./certificate-records.ts";
-export { ENCLOSED_PARTS, findFirstRelease, upgradeConfiguration } from "./configuration.ts";
+export {
+  ENCLOSED_PARTS,
+  findFirstRelease,
+  findUnwrittenValues,
+  isOldExport,
+  upgradeChanges,
+  upgradeConfiguration,
+  upgradeNotes,
+} from "./configuration.ts";
 export { describeCorrections, listCorrections, withoutOldDefaults } from "./corrections.ts";
 export {
   findAdoptedRoots,

@@ -1,4 +1,3 @@
-import { withServerDefaults } from "../core/agent/index.ts";
 import {
   type ApiReply,
   type ApiRequest,
@@ -10,7 +9,7 @@ import {
 import { hideReply } from "../recording/index.ts";
 import type { ResourceAgentCatalogue } from "../shell/api/index.ts";
 import { withinMs } from "../shell/clock.ts";
-import { isUnderSystemd, type NodeParts, post } from "./node-parts.ts";
+import { type NodeParts, post } from "./node-parts.ts";
 import type { OpenAlerts } from "./open-alerts.ts";
 
 /** A client waits only 5 s. After this time, secrets are recognised by their names alone. */
@@ -28,16 +27,10 @@ export function openAnswers(
       // An operator may have removed the file of a configuration that was set aside.
       post(parts, { kind: "setAsideListed", copies: parts.settings.disk.listSetAside() });
     }
-    const reply = await parts.requests.handle(forThisHost(parts, request));
+    const reply = await parts.requests.handle(request);
     if (reply.kind !== "status") return reply;
     return { kind: "status", status: await stampStatus(reply.status, parts, alerts) };
   };
-}
-
-function forThisHost(parts: NodeParts, request: ApiRequest): ApiRequest {
-  const state = parts.driver?.state();
-  if (request.kind !== "apply" || state === undefined || !isUnderSystemd(parts)) return request;
-  return { ...request, changes: withServerDefaults(state, request.changes) };
 }
 
 /** Adds what the core does not know: the wall clock, and the state of the ports. */

@@ -15,7 +15,13 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 
-import { type Cib, emptyCib, NO_NOTES, type UnsharedChange } from "../core/model/index.ts";
+import {
+  type Cib,
+  emptyCib,
+  NO_NOTES,
+  type UnsharedChange,
+  WRITTEN_DEFAULTS,
+} from "../core/model/index.ts";
 import { openRecord, sealRecord } from "../wire/index.ts";
 import { type ClusterDisk, openCibCheck, openDisk } from "./cluster-disk.ts";
 
@@ -31,7 +37,11 @@ const UNSHARED: UnsharedChange = {
 
 function cibOf(epoch: number, padding = ""): Cib {
   const cib = emptyCib(["ip1", "ip2"]);
-  return { ...cib, version: { ...cib.version, epoch }, properties: { padding } };
+  return {
+    ...cib,
+    version: { ...cib.version, epoch },
+    properties: { ...WRITTEN_DEFAULTS, padding },
+  };
 }
 
 suite("sealed record", () => {

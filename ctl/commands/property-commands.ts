@@ -1,7 +1,7 @@
 /** `lbctl property …`: settings of the whole cluster. */
 
 import { type NameValues, PROPERTIES, readPropertyText } from "../../agent/core/model/index.ts";
-import { findFirstRelease } from "../../migrations/index.ts";
+import { findFirstRelease, findUnwrittenValues } from "../../migrations/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { badUsage, refuseAll, refused } from "../ctl-error.ts";
 import { parseValues, someWords } from "../parse/parse-values.ts";
@@ -64,18 +64,17 @@ function describeProperties(call: Call, names: readonly string[]): void {
   const known = PROPERTIES.map(({ name }) => name);
   expectProperties(names, known);
   const chosen = PROPERTIES.filter(({ name }) => names.length === 0 || names.includes(name));
-  const described = chosen.map(({ newClusters, ...row }) => ({
+  const described = chosen.map(({ isWrittenOut: _, ignoresSets: __, ...row }) => ({
     ...row,
     since: findFirstRelease(row.name),
-    inNewClusters: newClusters?.value ?? row.default,
+    inNewClusters: row.default,
   }));
   call.show(described, (facts) =>
     facts
-      .flatMap(({ name, default: value, description, inNewClusters }) => [
+      .flatMap(({ name, default: value, description }) => [
         name,
         `  Description: ${description}`,
         `  Default: ${value}`,
-        ...(inNewClusters === value ? [] : [`  In new clusters: ${inNewClusters}`]),
       ])
       .join("\n"),
   );
@@ -104,12 +103,13 @@ function showProperties(call: Call, names: readonly string[]): Promise<void> {
   return call.withAgent(async (agent) => {
     const [status, cib] = await Promise.all([agent.getStatus(), agent.getCib()]);
     const defaults = Object.fromEntries(PROPERTIES.map((each) => [each.name, each.default]));
+    const inForce = { ...defaults, ...findUnwrittenValues(cib), ...cib.properties };
     const all: NameValues = call.has("all")
-      ? { ...defaults, ...cib.properties }
+      ? inForce
       : call.has("defaults")
         ? defaults
         : cib.properties;
-    const facts = { ...defaults, ...all };
+    const facts = { ...inForce, ...all };
     expectProperties(names, Object.keys(facts));
     const chosen = Object.fromEntries(names.map((name) => [name, facts[name] ?? ""]));
     call.show(names.length === 0 ? all : chosen, (values) => {

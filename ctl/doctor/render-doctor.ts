@@ -3,7 +3,6 @@
 import { type Finding, sortFindings } from "../../agent/core/model/index.ts";
 import type { MeasuredWay, RoundTrip } from "./check-meeting.ts";
 import { type AccessReport, type ReportedFinding, toReported } from "./doctor-finding.ts";
-import { type NewerDefault, renderNewerDefaults } from "./newer-defaults.ts";
 
 /** Everything that one run found out; the JSON of the command. */
 export interface Examination extends AccessReport {
@@ -12,7 +11,8 @@ export interface Examination extends AccessReport {
   readonly isHealthy: boolean;
   readonly ways: readonly MeasuredWay[];
   readonly roundTrips: readonly RoundTrip[];
-  readonly newerDefaults?: readonly NewerDefault[];
+  /** Always empty. */
+  readonly newerDefaults?: readonly never[];
   /** Optional improvements, which are no findings. */
   readonly advice?: readonly string[];
 }
@@ -61,9 +61,8 @@ export function renderExamination(
   const end = findings.length === 0 ? ["", "Nothing is wrong."] : [];
   const measured = [...new Set(ways.map(linkOf))].flatMap((link) => renderLink(link, ways));
   const heads = [`Examined: ${hosts.join(" and ")}`, ...measured, ...roundTrips.map(renderTrip)];
-  const optional = renderNewerDefaults(examination.newerDefaults ?? []);
   const advice = (examination.advice ?? []).flatMap((text) => ["", `Optional: ${text}`]);
-  return [...heads, ...untried, ...optional, ...advice, ...groups, ...end].join("\n");
+  return [...heads, ...untried, ...advice, ...groups, ...end].join("\n");
 }
 
 function linkOf({ from, to }: MeasuredWay): string {

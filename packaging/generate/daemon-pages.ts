@@ -115,11 +115,10 @@ export function renderPropertiesPage(about: Edition): string {
     ),
     ...section(
       "PROPERTIES",
-      PROPERTIES.flatMap(({ name, default: value, description, newClusters }) => {
+      PROPERTIES.flatMap(({ name, default: value, description }) => {
         const text = `${description.charAt(0).toUpperCase()}${description.slice(1)}.`;
         const usual = value === "" ? "" : ` Default: ${value}.`;
-        const first = newClusters ? ` In new clusters: ${newClusters.value}.` : "";
-        return entry(name, `${text}${usual}${first}`);
+        return entry(name, `${text}${usual}`);
       }),
     ),
     ...seeAlso(["lbctl", 8], ["lb-cluster.yaml", 5]),

@@ -39,9 +39,9 @@ export function renderSettingsPage(): string {
     "## Cluster properties",
     "",
     "`lbctl property set NAME=VALUE` sets a property; an empty value restores the default.",
-    "A new cluster begins with the values under *new clusters*. An upgraded one keeps its values,",
-    "and `lbctl doctor` lists the gain and the price of each change. An import keeps the",
-    "properties that Pacemaker does not have, unless the file sets them.",
+    "An upgraded pair keeps the values that were in force: compare `lbctl property` with",
+    "`lbctl property defaults`. Some properties are listed even at their default. An import keeps",
+    "the properties that Pacemaker does not have, unless the file sets them.",
     "",
     ...propertyTable(),
     `These properties of Pacemaker are accepted and have no effect: ${codeList(idle)}.`,
@@ -236,11 +236,8 @@ export function renderJsonPage(): string {
 }
 
 function propertyTable(): readonly string[] {
-  const rows = PROPERTIES.filter((one) => !WITHOUT_EFFECT.includes(one)).map((property) => {
-    const [name, type, usual, meaning] = cellsOf(property);
-    return [name, type, usual, property.newClusters?.value ?? "", meaning];
-  });
-  return table(["name", "value", "default", "new clusters", "meaning"], rows);
+  const rows = PROPERTIES.filter((one) => !WITHOUT_EFFECT.includes(one)).map(cellsOf);
+  return table(["name", "value", "default", "meaning"], rows);
 }
 
 function definitions(list: readonly ValueDefinition[]): readonly string[] {

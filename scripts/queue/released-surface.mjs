@@ -3,8 +3,18 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 
-/** Differences that make a default safe. Each has its step in docs/migrate/upgrade-notes.md. */
-const INTENDED = ["missing: property protect-edits: default true, was false"];
+/** Defaults that were changed on purpose. Each has its step in docs/migrate/upgrade-notes.md. */
+const INTENDED = [
+  "auto-recovery: default true, was false",
+  "drain-timeout: default 15min, was 2s",
+  "hold-connections: default true, was false",
+  "protect-edits: default true, was false",
+  "server-units: default true, was false",
+  "service-watch: default move, was warn",
+  "witness-backs-fencing: default true, was false",
+  "witness-fail-static: default true, was false",
+  "witness-fast-takeover: default true, was false",
+].map((difference) => `missing: property ${difference}`);
 
 const [release = "", ...outputs] = process.argv.slice(2);
 const words = [join(release, "check-surface.mjs"), "scripts/lbctl-cached-help.sh", ...outputs];

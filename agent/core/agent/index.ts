@@ -35,7 +35,7 @@ export { isUnblocked } from "./queries/acting-alone.ts";
 export { isUncontested, mayRepairHere } from "./queries/addresses-elsewhere.ts";
 export { awaitsRepair } from "./queries/awaited-repairs.ts";
 export { listPeerAddresses } from "./queries/connection-duties.ts";
-export { runsEverywhere } from "./queries/effective-values.ts";
+export { propertiesOf, runsEverywhere } from "./queries/effective-values.ts";
 export { isPartOff } from "./queries/failed-parts.ts";
 export { isPeerFenced } from "./queries/fencing-due.ts";
 export {
@@ -64,7 +64,6 @@ export {
   belongsInUnit,
   describeDeployed,
   planUnitStop,
-  withServerDefaults,
 } from "./queries/servers.ts";
 export { restartAttributeOf } from "./queries/stateful-units.ts";
 export { needsPing } from "./queries/takeover-evidence.ts";

@@ -14,7 +14,7 @@ import {
   type NodeName,
   PROPERTIES,
   type Problem,
-  propertiesOfNewCluster,
+  WRITTEN_DEFAULTS,
   withDescriptions,
   withoutProperties,
 } from "../model/index.ts";
@@ -47,16 +47,13 @@ export function parseCib(value: unknown): ParsedCib {
  * The configuration that a new cluster begins with: resources stay where they run, unless a score
  * of more than 1 speaks for the other node. Pacemaker's own default is 0, with which a resource
  * that is added, or a node that comes back, may move another one; pcs gives new clusters 1 as well.
- * It also has the properties that would surprise the operator of an existing cluster.
  *
  * Either node may start first, and both may start alone: they begin with the same stamp, and any
  * configuration that was changed once is newer.
  */
 export function firstCib(nodes: readonly NodeName[]): Cib {
   const resourceDefaults = { "resource-stickiness": "1" };
-  // An upgrade takes an absent `protect-edits` for one that it has yet to correct.
-  const properties = { ...propertiesOfNewCluster(), "protect-edits": "true" };
-  return { ...emptyCib(nodes), properties, resourceDefaults };
+  return { ...emptyCib(nodes), properties: WRITTEN_DEFAULTS, resourceDefaults };
 }
 
 /**

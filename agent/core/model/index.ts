@@ -73,7 +73,6 @@ export {
   PROPERTIES,
   type PropertyDefinition,
   type PropertyName,
-  propertiesOfNewCluster,
   WITHOUT_EFFECT,
 } from "./configuration/cluster-properties.ts";
 export {
@@ -164,6 +163,12 @@ export {
   type ValueDefinition,
   type ValueType,
 } from "./configuration/value-definition.ts";
+export {
+  fillChanges,
+  fillProperties,
+  isLeftToSets,
+  WRITTEN_DEFAULTS,
+} from "./configuration/written-defaults.ts";
 export type {
   DrainFacts,
   DrainOrder,

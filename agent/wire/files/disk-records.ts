@@ -1,7 +1,13 @@
 /** The records of the state folder. */
 import { createHash } from "node:crypto";
 import { asObject, canonicalJson, parseJson, refuseNewerFormat } from "../../../base/index.ts";
-import { ENCLOSED_PARTS, openEvent, upgradeConfiguration } from "../../../migrations/index.ts";
+import {
+  ENCLOSED_PARTS,
+  openEvent,
+  upgradeChanges,
+  upgradeConfiguration,
+  upgradeNotes,
+} from "../../../migrations/index.ts";
 import {
   CHANGE,
   CIB,
@@ -126,7 +132,9 @@ export function refuseNewerRecord(file: string, text: string): string | null {
 /** The notes beside the configuration; none if they are absent or damaged. */
 export function readCibNotes(text: string): CibNotes {
   const opened = openEnclosed(NOTES, text);
-  return opened.kind === "good" && hasShape(CIB_NOTES, opened.content) ? opened.content : NO_NOTES;
+  return opened.kind === "good" && hasShape(CIB_NOTES, opened.content)
+    ? upgradeNotes(opened.content)
+    : NO_NOTES;
 }
 
 // The file of a configuration that lost against the peer's after a split.
@@ -162,7 +170,10 @@ export function decodeUnshared(content: unknown): readonly UnsharedChange[] {
   const changes = content as readonly UnsharedChange[];
   // An entry with a change that this release does not know stays listed, without its changes.
   const isKnown = (change: unknown): boolean => hasShape(CHANGE, change);
-  return changes.map((one) => (one.changes.every(isKnown) ? one : { ...one, changes: [] }));
+  return changes.map((one) => ({
+    ...one,
+    changes: one.changes.every(isKnown) ? upgradeChanges(one.changes) : [],
+  }));
 }
 
 // Events as lines of JSON: on the disk, and on their way to the other node.

@@ -2,6 +2,7 @@
 
 import type { Problem, SchedulerInput } from "../../../agent/core/model/index.ts";
 import { parseBoolean } from "../../../base/index.ts";
+import { isOldExport, upgradeConfiguration } from "../../../migrations/index.ts";
 import type { XmlElement } from "../../../xml/index.ts";
 import { parseXml } from "../xml-document.ts";
 import { readConfiguration } from "./read-configuration.ts";
@@ -56,7 +57,8 @@ export function readCibDocument(text: string, options: CibReadOptions = {}): Cib
   const nowMs = readNow(root, options);
   if (nowMs === null) return refuse(`time "${options.now}"`, "is not in ISO 8601 format");
   const configuration = readConfiguration(root);
-  const { cib } = configuration;
+  const isOld = isOldExport((name) => root.attribute(name));
+  const cib = isOld ? upgradeConfiguration(configuration.cib) : configuration.cib;
   const quorum = root.attribute("have-quorum");
   const hasQuorum = parseBoolean(quorum ?? "") ?? false;
   const rules = readPresenceRules(cib.properties, { root, isQuorate: hasQuorum, nowMs });

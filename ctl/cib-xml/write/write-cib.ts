@@ -59,6 +59,7 @@ export function writeCib(cib: Cib, isBare = false): XmlText {
     epoch,
     num_updates: numUpdates,
     "cib-last-written": atWallMs === 0 ? null : writeChangeTime(atWallMs),
+    "update-client": "lbctl",
     "update-user": by === "" ? null : by,
   };
   const configuration = xml("configuration", {}, Object.values(writeSections(cib)));

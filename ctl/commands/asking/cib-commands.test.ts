@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import type { NameValues } from "../../../agent/core/model/index.ts";
+import { type NameValues, WRITTEN_DEFAULTS } from "../../../agent/core/model/index.ts";
 import { listCorrections, withoutOldDefaults } from "../../../migrations/index.ts";
 import { changingAgent } from "../../../test/support/ctl/changing-agent.ts";
 import { cibDocument, dummy, propertySet } from "../../../test/support/ctl/example-documents.ts";
@@ -156,7 +156,10 @@ suite("lbctl cib", () => {
   });
 
   test("what is exported can be imported and exported again, in XML and in JSON", async () => {
-    await run(["import", file("a.xml", DOCUMENT)]);
+    // An agent writes these out, so JSON without them is an old export.
+    const options = propertySet({ ...WRITTEN_DEFAULTS, "stonith-enabled": "false" });
+    const document = cibDocument({ nodes: NODE_ELEMENTS, options, resources: dummy("d") });
+    await run(["import", file("a.xml", document)]);
     const [, xml] = await run(["export"]);
     const [, json] = await run(["export", "--format", "json"]);
     assert.deepEqual(JSON.parse(json), changing.cib());

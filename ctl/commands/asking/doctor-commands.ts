@@ -106,13 +106,10 @@ async function examine(call: Call): Promise<void> {
     ...request.addresses,
   ]);
   const findings = [...beside.findings, ...ofLinks, ...(sites?.findings ?? [])];
-  const { listNewerDefaults } = await import("../../doctor/newer-defaults.ts");
-  const cib = isAgentHere && !request.isAlone ? await orError(call.getCib()) : null;
-  const isKnown = cib !== null && !(cib instanceof CtlError);
-  const newerDefaults = isKnown ? listNewerDefaults(cib, cluster?.config.witness) : [];
   const facts = {
     ...addUp(withExposure(own, exposure).report, { ...beside, findings }),
-    newerDefaults,
+    // JSON keeps its members.
+    newerDefaults: [],
   };
   call.show(facts, (all) => pageOf(renderExamination(all, sites?.untried, findings)));
   if (!facts.isHealthy) throw new CtlError(EXIT.amiss);

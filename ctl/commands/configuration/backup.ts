@@ -193,7 +193,8 @@ async function restoreFiles(
   return JSON.parse(await withProgress(step, restore));
 }
 
-function parseBackup(file: string) {
+/** The parts of a backup, with its configuration in today's form. Throws `CtlError`. */
+export function parseBackup(file: string) {
   const text = readTextFile(file, undefined, BYTES_MAX);
   const opened = openRecord(KIND, text);
   if (opened.kind === "bad") {

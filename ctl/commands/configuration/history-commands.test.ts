@@ -4,7 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { nextVersion } from "../../../agent/core/configuration/index.ts";
-import { type Change, type Cib, emptyCib } from "../../../agent/core/model/index.ts";
+import {
+  type Change,
+  type Cib,
+  emptyCib,
+  WRITTEN_DEFAULTS,
+} from "../../../agent/core/model/index.ts";
 import { sealCib } from "../../../agent/wire/index.ts";
 import { mockOwnAddress, OWN_ADDRESS } from "../../../test/support/ctl/own-address.ts";
 import { ownPaths } from "../../../test/support/ctl/own-paths.ts";
@@ -19,7 +24,7 @@ nodes:
 `;
 
 function changed(cib: Cib, name: string): Cib {
-  const next = { ...cib, properties: { ...cib.properties, [name]: "1" } };
+  const next = { ...cib, properties: { ...WRITTEN_DEFAULTS, ...cib.properties, [name]: "1" } };
   return nextVersion(next, cib, { atWallMs: 0, by: "root via lbctl on p1" });
 }
 

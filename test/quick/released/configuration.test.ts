@@ -1,12 +1,28 @@
 /** The configurations that each release has stored: history, backup, and the record of `init`. */
+
 import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { parseCib } from "../../../agent/core/configuration/index.ts";
+import {
+  type Cib,
+  emptyCib,
+  type NameValues,
+  PROPERTIES,
+} from "../../../agent/core/model/index.ts";
 import { refuseNewerFolder } from "../../../agent/shell/cluster-disk.ts";
+import { readCibDocument } from "../../../ctl/cib-xml/read/read-cib-document.ts";
+import { writeCib } from "../../../ctl/cib-xml/write/write-cib.ts";
+import { readCibFile } from "../../../ctl/commands/asking/read-text-file.ts";
+import { parseBackup } from "../../../ctl/commands/configuration/backup.ts";
 import { readKept } from "../../../ctl/commands/configuration/kept-configurations.ts";
-import { openInitRecord } from "../../../migrations/index.ts";
+import {
+  findUnwrittenValues,
+  openInitRecord,
+  upgradeConfiguration,
+} from "../../../migrations/index.ts";
 import { copyStoredState, KEPT } from "./stored-state.ts";
 
 const PAIRS = readdirSync(KEPT, { recursive: true, encoding: "utf8" })
@@ -15,6 +31,25 @@ const PAIRS = readdirSync(KEPT, { recursive: true, encoding: "utf8" })
   .toSorted();
 
 const readJson = (path: string) => JSON.parse(readFileSync(path, "utf8"));
+
+/** As the last release has printed them. No release before it had other defaults. */
+const RELEASED_DEFAULTS: NameValues = Object.fromEntries(
+  readJson(join(KEPT, "0.9.0/surface.json")).properties.map(
+    (one: { name: string; default: string }) => [one.name, one.default],
+  ),
+);
+
+/** Asserts that `cib` has the values in force that `stored` had in its release. */
+function assertSameValues(cib: Cib, stored: NameValues): void {
+  const defaults = Object.fromEntries(PROPERTIES.map((one) => [one.name, one.default]));
+  const inForce = { ...defaults, ...findUnwrittenValues(cib), ...cib.properties };
+  assert.deepEqual(inForce, { ...RELEASED_DEFAULTS, ...stored });
+}
+
+function readStoredProperties(path: string): NameValues {
+  const { content, newer, later } = readJson(path);
+  return { ...content.properties, ...newer?.content.properties, ...later?.content };
+}
 
 for (const pair of PAIRS) {
   suite(`the configurations of ${pair}`, () => {
@@ -37,6 +72,31 @@ for (const pair of PAIRS) {
       assert.deepEqual(new Set(listed), new Set(stored));
     });
 
+    test("every generation has the values in force that it had", () => {
+      const kept = readKept(lib("ip1"));
+      for (const name of readdirSync(lib("ip1")).filter((one) => /^cib(-\d+)?\.json$/.test(one))) {
+        const path = join(lib("ip1"), name);
+        const { epoch } = readJson(path).content.version;
+        const { cib } = kept.find(({ number }) => number === epoch) ?? assert.fail(name);
+        assertSameValues(cib, readStoredProperties(path));
+      }
+    });
+
+    test("so have its exports and its backup", async () => {
+      const kept = (name: string) => join(KEPT, pair, name);
+      const { input } = await readCibFile(kept("configuration.xml"));
+      assertSameValues(input.cib, readStoredProperties(join(lib("ip1"), "cib.json")));
+      if (existsSync(kept("configuration.json"))) {
+        const parsed = parseCib(readJson(kept("configuration.json")));
+        assert.ok(parsed.kind === "cib");
+        assertSameValues(upgradeConfiguration(parsed.cib), parsed.cib.properties);
+      }
+      if (existsSync(kept("backup.json"))) {
+        const { properties } = readJson(kept("backup.json")).content.cib;
+        assertSameValues(parseBackup(kept("backup.json")).cib, properties);
+      }
+    });
+
     test("the record of init has each of its changes", () => {
       const path = join(folder, "ip1/etc/lb-cluster/init.json");
       if (!existsSync(path)) return;
@@ -56,3 +116,9 @@ for (const pair of PAIRS) {
     });
   });
 }
+
+test("an export of this release that lacks a property is not taken for an old one", () => {
+  const written = writeCib(emptyCib(["ip1", "ip2"]));
+  const read = readCibDocument(written.kind === "text" ? written.text : "");
+  assert.deepEqual(read.kind === "cib" && read.input.cib.properties, {});
+});

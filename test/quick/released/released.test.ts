@@ -1,4 +1,5 @@
 /** What people did with a release keeps working in this one: test/quick/released/README.md. */
+
 import assert from "node:assert/strict";
 import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,6 +14,7 @@ import { asObject } from "../../../base/index.ts";
 import { readCibDocument } from "../../../ctl/cib-xml/read/read-cib-document.ts";
 import { writeCib } from "../../../ctl/cib-xml/write/write-cib.ts";
 import { DrainStore } from "../../../linux/drain-state/index.ts";
+import { upgradeConfiguration } from "../../../migrations/index.ts";
 import { flatten, readCommandTree } from "../../../packaging/generate/command-tree.ts";
 import { listBuiltInResourceAgents, resourceAgentName } from "../../../resource-agents/index.ts";
 import { lost } from "./lost-members.ts";
@@ -126,7 +128,7 @@ for (const release of PAIRS) {
       );
       const parsed = parseCib(readConfiguration(release, folder));
       assert.ok(imported.kind === "cib" && parsed.kind === "cib");
-      const written = writeCib(parsed.cib);
+      const written = writeCib(upgradeConfiguration(parsed.cib));
       assert.ok(written.kind === "text");
       const expected = readCibDocument(written.text);
       assert.ok(expected.kind === "cib");

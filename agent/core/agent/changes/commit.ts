@@ -2,7 +2,9 @@
  * A new version of the configuration: the DC commits it, its peer adopts it, and a person confirms
  * it.
  */
+
 import { type Instant, shownCommands } from "../../../../base/index.ts";
+import { upgradeConfiguration, upgradeNotes } from "../../../../migrations/index.ts";
 import {
   applyChanges,
   type ChangeContext,
@@ -264,7 +266,8 @@ export function acceptCib(
     return send(state, { kind: "cibStored", commitId, problem }, now);
   }
   const { id: writeId, taken } = takeId(state);
-  const { commitId, cib, notes, isOnlyCopy = false } = message;
+  const { commitId, isOnlyCopy = false } = message;
+  const [cib, notes] = [upgradeConfiguration(message.cib), upgradeNotes(message.notes)];
   const { setAside, again, effects } = giveWay(state, cib);
   const adopting = { writeId, commitId, cib, cibNotes: notes, isOnlyCopy };
   return inTurn({ ...taken, adopting, setAside, unshared: [] }, [

@@ -1,5 +1,7 @@
 /** Gives each request of a person or of the peer to its part. */
+
 import { type Instant, oneLine } from "../../../../base/index.ts";
+import { upgradeChanges } from "../../../../migrations/index.ts";
 import { decidePresence } from "../../arbitration/index.ts";
 import { clearFailures, forgetOperation } from "../../history/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
@@ -7,9 +9,12 @@ import {
   type Action,
   type AgentEffect,
   type ApiRequest,
+  type Cib,
   type Command,
+  fillChanges,
   type NameValues,
   renderProblem,
+  WRITTEN_DEFAULTS,
 } from "../../model/index.ts";
 import { acceptAsideOrder } from "../aside/settle-asides.ts";
 import { enqueueCommit } from "../changes/commit.ts";
@@ -65,9 +70,10 @@ const REASON_LENGTH_MAX = 300;
 
 export function acceptRequest(
   state: AgentState,
-  asked: { readonly requestId: number; readonly request: ApiRequest },
+  given: { readonly requestId: number; readonly request: ApiRequest },
   now: Instant,
 ): AgentStep {
+  const asked = { ...given, request: withDefaults(given.request, state.cib) };
   const { requestId, request } = asked;
   const asker: Asker = { from: "here", requestId };
   if (request.kind === "getStatus") return answerStatus(state, asker, now);
@@ -80,6 +86,15 @@ export function acceptRequest(
   return isDcHere(state) ? serve(state, { asker, request }, now) : forward(state, asked, now);
 }
 
+/**
+ * Writes out the defaults that a change asks for, so that it has one meaning whichever node is the
+ * DC. A dry run is left alone, because its result may be written into a file of the user's.
+ */
+function withDefaults(request: ApiRequest, { propertySets }: Cib): ApiRequest {
+  if (request.kind !== "apply" || request.isDryRun) return request;
+  return { ...request, changes: fillChanges(request.changes, WRITTEN_DEFAULTS, propertySets) };
+}
+
 /** Serves a request on this node: one of its own clients, or one that the peer passed on. */
 export function serve(
   state: AgentState,
@@ -89,7 +104,9 @@ export function serve(
   const { asker, request } = asked;
   if (request.kind === "apply") {
     if (request.isDryRun) return answer(state, asker, planChanges(state, request, now), now);
-    const { changes, by, atWallMs, asked: how } = request;
+    const { by, atWallMs, asked: how } = request;
+    const changes =
+      asker.from === "peer" ? upgradeChanges(request.changes, state.cib) : request.changes;
     const given = how === undefined ? {} : { asked: how };
     return enqueueCommit(state, { asker, changes, by, atWallMs, ...given }, now);
   }

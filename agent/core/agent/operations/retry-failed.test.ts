@@ -92,7 +92,7 @@ suite("a resource that runs nowhere because its start has failed", () => {
       return awaitsRepair(fail({ ...first, survey: "done" }, setting, 0), "web", 0);
     };
     const never: readonly Setting[] = [
-      { properties: {} },
+      { properties: { "auto-recovery": "false" } },
       { stop: ERROR },
       { meta: { "is-managed": "false" } },
       { meta: { "target-role": "Stopped" } },
@@ -115,7 +115,7 @@ suite("a resource that runs nowhere because its start has failed", () => {
   });
 
   const left: readonly (readonly [string, Setting])[] = [
-    ["without the property", { properties: {} }],
+    ["without auto-recovery", { properties: { "auto-recovery": "false" } }],
     ["after a failed stop", { stop: ERROR }],
     ["with on-fail=stop", { startOptions: { "on-fail": "stop" } }],
     ["while it is unmanaged", { meta: { "is-managed": "false" } }],

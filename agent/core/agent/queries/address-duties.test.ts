@@ -77,8 +77,8 @@ suite("the duties of a node for an address", () => {
     }
   });
 
-  test("connections are held only where that is set", () => {
-    const [plain, held] = [{}, { "hold-connections": "true" }].map((properties) =>
+  test("connections are held unless that is turned off", () => {
+    const [plain, held] = [{ "hold-connections": "false" }, {}].map((properties) =>
       describeConnectionDuties(stateOf("start", "", properties), 1),
     );
     assert.deepEqual([plain?.holdsFor, held?.holdsFor], [null, []]);

@@ -1,5 +1,7 @@
 /** Resources and nodes as the scheduler sees them: their values, and the instances of clones. */
+
 import { type Instant, rememberFor } from "../../../../base/index.ts";
+import { findUnwrittenValues } from "../../../../migrations/index.ts";
 import { readScore } from "../../configuration/index.ts";
 import {
   type Cib,
@@ -38,9 +40,14 @@ export function viewAt(state: AgentState, wallMs: number): Viewpoint {
   return viewOf(state, wallMs - state.wallAheadMs);
 }
 
+/** The cluster properties that are in force now, after their rules. */
 export function propertiesOf({ cib, wallAheadMs }: AgentState, now: Instant): NameValues {
-  return propertiesAt(cib, now + wallAheadMs);
+  const [values, unwritten] = [propertiesAt(cib, now + wallAheadMs), unwrittenOf(cib)];
+  // Each step asks many times, and nearly no configuration has such values.
+  return Object.keys(unwritten).length === 0 ? values : { ...unwritten, ...values };
 }
+
+const unwrittenOf = rememberFor(findUnwrittenValues);
 
 /** True when the property `auto-recovery` is on. */
 export function isAutoRecovering(state: AgentState, now: Instant): boolean {

@@ -3,35 +3,9 @@ import { suite, test } from "mocha";
 import { EXAMPLE_ADDRESS } from "../../../../test/support/agent/example-address.ts";
 import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
-import type { NameValues, Primitive } from "../../model/index.ts";
+import { type NameValues, type Primitive, WRITTEN_DEFAULTS } from "../../model/index.ts";
 import { initialAgent } from "../state/agent-state.ts";
-import { belongsInUnit, describeDeployed, withServerDefaults } from "./servers.ts";
-
-suite("a new server in an upgraded cluster", () => {
-  const rows: readonly [string, NameValues, NameValues, string | undefined][] = [
-    ["nginx", {}, {}, "true"],
-    ["nginx", {}, { "server-unit": "false" }, "false"],
-    ["nginx", { "server-units": "false" }, {}, undefined],
-    ["IPaddr2", {}, {}, undefined],
-  ];
-  for (const [type, properties, meta, expected] of rows) {
-    test(`${type} with ${JSON.stringify({ ...properties, ...meta })}: ${expected}`, () => {
-      const cib = { ...EXAMPLE_START.cib, properties };
-      const agent = { standard: "ocf", provider: "heartbeat", type } as const;
-      const rest = {
-        operations: [],
-        defaultOperations: [],
-        group: null,
-        before: null,
-        after: null,
-      };
-      const [change] = withServerDefaults(initialAgent({ ...EXAMPLE_START, cib }, 0, 0), [
-        { kind: "createResource", id: "web", agent, parameters: {}, meta, ...rest },
-      ]);
-      assert.equal(change?.kind === "createResource" && change.meta["server-unit"], expected);
-    });
-  }
-});
+import { belongsInUnit, describeDeployed } from "./servers.ts";
 
 suite("a server beside an address", () => {
   const agent = { standard: "ocf", provider: "heartbeat", type: "nginx" } as const;
@@ -60,7 +34,10 @@ suite("a server beside an address", () => {
   test("edits are protected unless that was switched off", () => {
     const protects = (properties: NameValues) =>
       describeDeployed(stateOf(properties, web), "web", 0)?.protectsEdits;
-    assert.deepEqual([protects({}), protects({ "protect-edits": "false" })], [true, false]);
+    assert.deepEqual(
+      [protects(WRITTEN_DEFAULTS), protects({ "protect-edits": "false" })],
+      [true, false],
+    );
   });
 
   test("clients are handed over only if every address can be", () => {
@@ -73,7 +50,7 @@ suite("a server beside an address", () => {
   test("its own word on a unit beats that of the cluster", () => {
     const isInUnit = (properties: NameValues, meta: NameValues): boolean =>
       belongsInUnit(stateOf(properties, { ...web, meta }), "web", 0);
-    const [all, none] = [{ "server-units": "true" }, {}];
+    const [all, none] = [{}, { "server-units": "false" }];
     assert.deepEqual([isInUnit(none, {}), isInUnit(all, {})], [false, true]);
     assert.equal(isInUnit(all, { "server-unit": "false" }), false);
     assert.equal(isInUnit(none, { "server-unit": "true" }), true);

@@ -1,14 +1,12 @@
 /** The servers among the resources, for deployments and for systemd. */
 
-import { type Instant, identifyServer, parseBoolean } from "../../../../base/index.ts";
+import { type Instant, parseBoolean } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import type { DeployedServer } from "../../deployment/index.ts";
 import {
-  type Change,
   listClusterMounts,
   type ResourceId,
   readProperty,
-  readPropertyText,
   splitDriftEntries,
   withoutNumber,
 } from "../../model/index.ts";
@@ -87,19 +85,6 @@ export function describeDeployed(
 export function belongsInUnit(state: AgentState, id: ResourceId, now: Instant): boolean {
   const byDefault = readProperty(propertiesOf(state, now), "server-units");
   return readBoolean(metaOf(state, id, now), "server-unit", byDefault);
-}
-
-/** In a cluster that has not decided on `server-units`, a new server still runs in its unit. */
-export function withServerDefaults(
-  { cib }: AgentState,
-  changes: readonly Change[],
-): readonly Change[] {
-  if (readPropertyText(cib.properties, "server-units") !== null) return changes;
-  return changes.map((change) =>
-    change.kind === "createResource" && identifyServer(change) !== null
-      ? { ...change, meta: { "server-unit": "true", ...change.meta } }
-      : change,
-  );
 }
 
 /**

@@ -2,6 +2,7 @@
  * A ring of two: its channel, the meeting of its nodes, and the reports of the heartbeat process.
  */
 import { type Instant, isSameContent } from "../../../../base/index.ts";
+import { upgradeChanges } from "../../../../migrations/index.ts";
 import { describeUnstamped, listAncestors, stampOf } from "../../configuration/index.ts";
 import { openChannel, receivePacket, stepTime } from "../../messaging/index.ts";
 import {
@@ -102,7 +103,10 @@ export function noteMadeThere(
   now: Instant,
 ): AgentState {
   const wallMs = now + state.wallAheadMs;
-  const madeThere = made.map(({ changes, agoMs }) => ({ changes, atWallMs: wallMs - agoMs }));
+  const madeThere = made.map(({ changes, agoMs }) => ({
+    changes: upgradeChanges(changes, state.cib),
+    atWallMs: wallMs - agoMs,
+  }));
   return { ...state, meeting: { ...state.meeting, madeThere } };
 }
 

@@ -16,7 +16,6 @@ import {
   type NodeName,
   type Problem,
   readProperty,
-  readPropertyText,
   splitDriftEntries,
   type ValueSet,
 } from "../../model/index.ts";
@@ -56,12 +55,7 @@ export function setProperties(cib: Cib, { values }: ChangeOf<"setProperties">): 
   // A longer time does no harm, so a script that sets one is not stopped.
   const isTooLong = readProperty(values, "drain-timeout") > DRAIN_MAX_MS;
   const notes = isTooLong ? ["Warning: drain-timeout: a drain ends after 1h at the latest"] : [];
-  // An upgrade takes an absent `protect-edits` for one that it has yet to correct.
-  const isUnset = readPropertyText(values, "protect-edits") === "";
-  const next = {
-    ...cib,
-    properties: { ...edit.values, ...(isUnset && { "protect-edits": "true" }) },
-  };
+  const next = { ...cib, properties: edit.values };
   const isChosen = Object.hasOwn(values, "witness-promise-timeout");
   return { problems, cib: isChosen ? markChosenTimeout(next) : next, notes };
 }

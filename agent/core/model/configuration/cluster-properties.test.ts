@@ -23,17 +23,17 @@ suite("the table of cluster properties", () => {
   });
 
   for (const [name, text, expected] of [
-    ["auto-recovery", null, false],
-    ["auto-recovery", "Yes", true],
+    ["auto-recovery", null, true],
+    ["auto-recovery", "No", false],
     ["stonith-enabled", "perhaps", true],
-    ["drain-timeout", null, 2000],
-    ["drain-timeout", "15min", 900_000],
+    ["drain-timeout", null, 900_000],
+    ["drain-timeout", "2s", 2000],
     ["stonith-max-attempts", "3", 3],
     ["stonith-watchdog-timeout", "-1", "auto"],
     ["stonith-watchdog-timeout", "10", 10_000],
     ["node-health-red", null, -1_000_000],
-    ["service-watch", "MOVE", "move"],
-    ["service-watch", "loud", "warn"],
+    ["service-watch", "WARN", "warn"],
+    ["service-watch", "loud", "move"],
     ["service-watch-paths", null, []],
     ["service-watch-skip", "8080  /admin", ["8080", "/admin"]],
   ] as const) {

@@ -1,25 +1,15 @@
 /** The table of cluster properties. `read-property.ts` reads their values. */
 import { compareText } from "../../../../base/index.ts";
-import type { NameValues } from "./shape.ts";
 import type { ValueDefinition, ValueType } from "./value-definition.ts";
 
 /** One row of the table. Its `default` applies in every cluster that has not set the property. */
 export interface PropertyRow extends Omit<ValueDefinition, "name"> {
   /** An import keeps its value, unless the file has one. */
   readonly isNotInPacemaker?: true;
-  /** Absent: a new cluster has the default too. */
-  readonly newClusters?: NewClusterValue;
-}
-
-/** The value that a new cluster begins with, and the doctor's advice to clusters that lack it. */
-interface NewClusterValue {
-  readonly value: string;
-  readonly gain: string;
-  readonly price: string;
-  /** The command that adopts it. Absent: setting the property is enough. */
-  readonly command?: string;
-  /** The pairs on which it has an effect. Absent: all. */
-  readonly onlyIf?: { readonly hasEtcd?: boolean; readonly hasFencing?: boolean };
+  /** Configurations have it even at its default; `written-defaults.ts` says why. */
+  readonly isWrittenOut?: true;
+  /** Of a property that is written out: its readers look at the plain value alone. */
+  readonly ignoresSets?: true;
 }
 
 /** A row with its name. */
@@ -35,14 +25,10 @@ const SCORE = { kind: "score" } as const;
 export const PROPERTY_ROWS = {
   "auto-recovery": {
     type: BOOLEAN,
-    default: "false",
+    default: "true",
     isNotInPacemaker: true,
+    isWrittenOut: true,
     description: "retry after failures, and leave a copy that keeps crashing",
-    newClusters: {
-      value: "true",
-      gain: "a failed resource is tried again without a cleanup",
-      price: "a server that keeps crashing is restarted, and can move the service",
-    },
   },
   "concurrent-fencing": {
     type: BOOLEAN,
@@ -51,14 +37,10 @@ export const PROPERTY_ROWS = {
   },
   "drain-timeout": {
     type: DURATION,
-    default: "2s",
+    default: "15min",
     isNotInPacemaker: true,
+    isWrittenOut: true,
     description: "time for open connections after a planned move, up to 1h",
-    newClusters: {
-      value: "15min",
-      gain: "open connections survive a planned move",
-      price: "a restart or standby may wait that long for them",
-    },
   },
   "drift-ignore": {
     type: { kind: "text" },
@@ -79,14 +61,10 @@ export const PROPERTY_ROWS = {
   },
   "hold-connections": {
     type: BOOLEAN,
-    default: "false",
+    default: "true",
     isNotInPacemaker: true,
+    isWrittenOut: true,
     description: "new connections wait while a server restarts",
-    newClusters: {
-      value: "true",
-      gain: "new connections wait while a server restarts",
-      price: "clients learn a little later that a server is really down",
-    },
   },
   "maintenance-mode": {
     type: BOOLEAN,
@@ -142,6 +120,7 @@ export const PROPERTY_ROWS = {
     type: BOOLEAN,
     default: "true",
     isNotInPacemaker: true,
+    isWrittenOut: true,
     description: "a deployment stops if it would overwrite an edit on the other host",
   },
   "remove-after-stop": {
@@ -157,26 +136,17 @@ export const PROPERTY_ROWS = {
   },
   "server-units": {
     type: BOOLEAN,
-    default: "false",
+    default: "true",
     isNotInPacemaker: true,
+    isWrittenOut: true,
     description: "start servers in their systemd units",
-    newClusters: {
-      value: "true",
-      gain: "systemctl, logrotate and package updates reach the server",
-      price: "each server restarts once, and gets its unit's /tmp and SELinux domain",
-      command: "lbctl resource use-units",
-    },
   },
   "service-watch": {
     type: choice("move", "warn", "off"),
-    default: "warn",
+    default: "move",
     isNotInPacemaker: true,
+    isWrittenOut: true,
     description: "what happens when the other host would serve clients better",
-    newClusters: {
-      value: "move",
-      gain: "the service leaves a host on which clients fail",
-      price: "the address can move although no resource has failed",
-    },
   },
   "service-watch-paths": {
     type: { kind: "paths" },
@@ -265,40 +235,28 @@ export const PROPERTY_ROWS = {
   },
   "witness-backs-fencing": {
     type: BOOLEAN,
-    default: "false",
+    default: "true",
     isNotInPacemaker: true,
+    isWrittenOut: true,
+    ignoresSets: true,
     description:
       "the witness decides when fencing fails, if only addresses and built-in servers move",
-    newClusters: {
-      value: "true",
-      gain: "a failover works when the fence device dies with its host",
-      price: "a host that reaches neither peer nor witness fences the peer, or stops serving",
-      onlyIf: { hasEtcd: true, hasFencing: true },
-    },
   },
   "witness-fail-static": {
     type: BOOLEAN,
-    default: "false",
+    default: "true",
     isNotInPacemaker: true,
+    isWrittenOut: true,
+    ignoresSets: true,
     description: "keep serving if the witness and then the standby are lost",
-    newClusters: {
-      value: "true",
-      gain: "the active host keeps serving when the witness and the standby are both down",
-      price: 'if it fails while the witness is down, a takeover needs "lbctl quorum unblock"',
-      onlyIf: { hasEtcd: true },
-    },
   },
   "witness-fast-takeover": {
     type: BOOLEAN,
-    default: "false",
+    default: "true",
     isNotInPacemaker: true,
+    isWrittenOut: true,
+    ignoresSets: true,
     description: "with etcd, take over sooner after a crash if only addresses move",
-    newClusters: {
-      value: "true",
-      gain: "a crash of the active host costs 4 to 5 s instead of 7.5 s with the profile guest",
-      price: "if the standby dies, the address is interrupted unless etcd answers within about 1 s",
-      onlyIf: { hasEtcd: true, hasFencing: false },
-    },
   },
   "witness-promise-timeout": {
     type: DURATION,
@@ -338,13 +296,6 @@ export const PROPERTIES: readonly PropertyDefinition[] = [
   ...Object.entries(PROPERTY_ROWS).map(([name, row]) => ({ name, ...row })),
   ...WITHOUT_EFFECT,
 ].sort((a, b) => compareText(a.name, b.name));
-
-/** The properties that the first configuration of a cluster sets. */
-export function propertiesOfNewCluster(): NameValues {
-  return Object.fromEntries(
-    PROPERTIES.flatMap(({ name, newClusters }) => (newClusters ? [[name, newClusters.value]] : [])),
-  );
-}
 
 function withoutEffect(name: string, type: ValueType, usual: string): PropertyDefinition {
   const description = "accepted as with Pacemaker, and has no effect here";
