@@ -6,22 +6,18 @@
 //   sim-releases  All pairs of events. Where a pair of that release serves again by itself, and
 //                 breaks no rule, this release has to as well.
 
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { build } from "esbuild";
 import { firstCib } from "../../agent/core/configuration/index.ts";
 import { OLDEST_PEER } from "../../agent/core/model/index.ts";
 import { messageOf } from "../../base/index.ts";
+import { loadLastRelease } from "../support/last-release.ts";
 import { playScenario } from "./scenario-script.ts";
 import { listScenarios } from "./search.ts";
 import { MALFORMED_RULE } from "./simulation.ts";
 import type { AgentProcess } from "./world/agent-process.ts";
 import type { Side } from "./world/network.ts";
 
-const COMMIT = "df674357";
 /** The releases roll different dice, so a hang may be noticed one ping later. */
 const CHANCE_MS = 1100;
 
@@ -31,26 +27,10 @@ interface Release {
 }
 
 /** The simulated processes of a release, with its core. They run on today's hosts. */
-async function loadRelease(): Promise<Release> {
-  const folder = mkdtempSync(join(tmpdir(), "lb-mixed-"));
-  try {
-    const [archive, outfile] = [join(folder, "sources.tar"), join(folder, "agent.cjs")];
-    const sources = ["agent", "base", "resource-agents", "test/sim"];
-    execFileSync("git", ["archive", "-o", archive, COMMIT, ...sources]);
-    execFileSync("tar", ["-xf", archive, "-C", folder]);
-    const entry = join(folder, "test/sim/world/agent-process.ts");
-    // Its simulator reports a release that is refused, and calls a filter that is gone.
-    const text = readFileSync(entry, "utf8")
-      .replace('release: "0.1.0"', `release: "${OLDEST_PEER}"`)
-      .replace("this.#ports.host.drains.asReceived(sent)", "sent");
-    writeFileSync(entry, text);
-    const entryPoints = [entry];
-    const nodePaths = ["node_modules"];
-    await build({ entryPoints, outfile, nodePaths, bundle: true, platform: "node" });
-    return { name: OLDEST_PEER, program: createRequire(outfile)(outfile).AgentProcess };
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+function loadRelease(): Release {
+  const files = ["test/sim/world/agent-process.ts"];
+  const program = loadLastRelease<{ AgentProcess: typeof AgentProcess }>(files).AgentProcess;
+  return { name: OLDEST_PEER, program };
 }
 
 /** `served`: at each point where the scenario waits, and at its end without an operator. */
@@ -145,7 +125,7 @@ function checkMessages(comparison: Comparison): void {
 }
 
 async function main([mode, only]: readonly string[]): Promise<void> {
-  const comparison = new Comparison(await loadRelease());
+  const comparison = new Comparison(loadRelease());
   const isMixed = mode !== "sim-releases";
   if (isMixed) checkMessages(comparison);
   const texts = listPairs(only ?? (isMixed ? "agent|heartbeat" : ""));

@@ -268,6 +268,7 @@ const IMPORT_TABLE: readonly Row[] = [
   { files: "test/host/conformance/", mayImport: [AGENTS, LINUX, "test/lab/", ...OUTSIDE] },
   // It judges what operators read.
   { files: "test/sim/judge/headline.ts", mayImport: [CORE, "ctl/render/", "test/sim/"] },
+  { files: "test/sim/mixed-pair.ts", mayImport: [CORE, "test/sim/", "test/support/", "node:"] },
   { files: "test/sim/headline.test.ts", mayImport: [CORE, "ctl/render/"] },
   // The product's own code counts the records of a generated site.
   {
