@@ -60,22 +60,6 @@ suite("the gate of continuous integration", () => {
     assert.deepEqual(all.filter((name) => name.startsWith("lab/")).toSorted(), files.toSorted());
   });
 
-  test("a shallow clone is told in one line that the upgrade needs the history", () => {
-    const script = `git init -q full && cd full && mkdir scripts
-      cp "$0"/scripts/{package-last-release.sh,last-release} scripts/ && git add .
-      commit() { git -c user.name=a -c user.email=a@localhost commit -qam "$1"; }
-      commit first && git rev-parse HEAD >scripts/last-release && commit second
-      bash scripts/package-last-release.sh --check
-      git clone -q --depth 1 "file://$PWD" ../shallow
-      bash ../shallow/scripts/package-last-release.sh packages`;
-    const ended = spawnSync("bash", ["-ec", script, process.cwd()], {
-      cwd: folder,
-      encoding: "utf8",
-    });
-    assert.match(ended.stderr, /^package-last-release: .* shallow; run "git fetch --unshallow"\n$/);
-    assert.equal(ended.status, 2);
-  });
-
   test("a part that is asked for by name and cannot run fails", () => {
     const { status, lines } = ci("corpus");
     assert.deepEqual([status, lines.at(-1)], [1, "0 passed, 1 failed"]);

@@ -785,8 +785,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "each new guard forgets the limit of the witness",
     file: "guard/gate.ts",
-    right: "record.right ?? readOlderRight(state, record);",
-    wrong: "state.gate.granted;",
+    right: "if (!state.settings.hasWitness) return state;\n  if (right.limit === null",
+    wrong: "if (right) return state;\n  if (right.limit === null",
     scenario: "witness-limit-outlasts-a-crash-loop",
   },
   {
