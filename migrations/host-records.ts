@@ -77,6 +77,7 @@ const PLACE = object({ name: TEXT, address: TEXT, ip: TEXT, nic: TEXT });
 const OWNERSHIP = object({
   format: COUNT,
   addresses: list(object({ place: PLACE, state: choice(["held", "unknown"]) })),
+  unmanaged: TEXTS,
   serverPorts: list(COUNT),
   keeping: choice(["never", "whileHeard", "whileApart", "always"]),
   right: optional(

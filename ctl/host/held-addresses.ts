@@ -2,7 +2,9 @@
 
 import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { asList, asObject, isSameAddress, nameFirst, parseJson } from "../../base/index.ts";
+import type { GuardDecision } from "../../agent/core/model/index.ts";
+import { isSameAddress, nameFirst, parseJson } from "../../base/index.ts";
+import { openOwnership } from "../../migrations/index.ts";
 import { findGuard, OWNERSHIP_FILE, readRunFile } from "../../proto/guard-files.ts";
 import type { Paths } from "../paths.ts";
 
@@ -17,21 +19,21 @@ export interface Holdings {
   readonly cloned: readonly string[];
   /** True after a takeover, for as long as no machine answers this host. */
   readonly isIsolated: boolean;
-  readonly decision: Readonly<Record<string, unknown>>;
+  readonly decision: GuardDecision | null;
 }
 
-/** Every user may read the record. Null: there is none, or it is damaged. */
+/** Every user may read the record. Null: there is none, it is damaged, or its format is newer. */
 export function readHoldings(runFolder: string): Holdings | null {
-  const record = asObject(parseJson(readRunFile(runFolder, OWNERSHIP_FILE)));
-  const { addresses, unmanaged, restoring, unheard, decision } = record;
-  if (!Array.isArray(addresses) || !Array.isArray(unmanaged)) return null;
-  const leased = addresses.map((one) => String(asObject(asObject(one)["place"])["ip"]));
+  const opened = openOwnership(OWNERSHIP_FILE, parseJson(readRunFile(runFolder, OWNERSHIP_FILE)));
+  if (opened.kind !== "opened") return null;
+  const { addresses, unmanaged, restoring, unheard, decision = null } = opened.value;
+  const leased = addresses.map(({ place }) => place.ip);
   return {
     leased,
-    owned: [...leased, ...unmanaged.map(String)],
-    cloned: asList(asObject(restoring)["cloned"]).map(String),
+    owned: [...leased, ...unmanaged],
+    cloned: restoring.cloned,
     isIsolated: unheard === "isolated",
-    decision: asObject(decision),
+    decision,
   };
 }
 
@@ -53,7 +55,7 @@ function describeHeld({ run, pidFile }: Paths): string | null {
   const present = listPresent();
   const isHere = (ip: string) => present.some((address) => isSameAddress(address, ip));
   const [leased, held] = [record.leased.filter(isHere), record.owned.filter(isHere)];
-  const { action, reason } = record.decision;
+  const { action, reason } = record.decision ?? {};
   if (held.length === 0) {
     const why = action === "release" ? `; lb-heartbeat has released it: ${reason}` : "";
     return existsSync(pidFile) ? `This host holds no virtual IP${why}` : null;

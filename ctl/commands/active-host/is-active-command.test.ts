@@ -33,8 +33,12 @@ suite("lbctl is-active", () => {
   teardown(() => rmSync(folder, { recursive: true }));
 
   function record(ips: readonly string[], more = {}): void {
-    const addresses = ips.map((ip) => ({ place: { ip }, state: "held" }));
-    const text = JSON.stringify({ addresses, unmanaged: [], ...more });
+    const addresses = ips.map((ip) => ({
+      place: { name: ip, address: ip, ip, nic: "eth0" },
+      state: "held",
+    }));
+    const rest = { format: 1, unmanaged: [], serverPorts: [], keeping: "always" };
+    const text = JSON.stringify({ addresses, ...rest, ...more });
     writeFileSync(join(folder, OWNERSHIP_FILE), text);
   }
 
@@ -135,6 +139,13 @@ suite("lbctl is-active", () => {
     assert.equal((await ask(NO_AGENT, "other"))[0], 1);
   });
 
+  test("a record that is damaged, or has a newer format, gives no answer", async () => {
+    for (const more of [{ format: 9 }, { serverPorts: "80" }, { unmanaged: null }]) {
+      record([HERE], more);
+      assert.equal((await ask(NO_AGENT))[0], EXIT.unreachable, JSON.stringify(more));
+    }
+  });
+
   test("without an agent and a record, only a missing address is certain", async () => {
     assert.deepEqual(await ask(NO_AGENT), [3, "unknown: no lb-agent on this host"]);
     store({ vip: ABSENT });
@@ -155,7 +166,7 @@ suite("lbctl is-active", () => {
   });
 
   test("beside an address on both hosts, the resource that attracts clients decides", async () => {
-    record([HERE], { restoring: { cloned: [HERE] } });
+    record([HERE], { restoring: { restorable: [], cloned: [HERE], missing: [] } });
     const cloned = { ...vip(HERE, "p1", "p2"), clone: "both" };
     const probe = (node: string) => ({ ...vip("", node), id: "lb", agent: "ocf:a:azure-lb" });
     assert.deepEqual(await ask({ resources: [cloned] }), YES);

@@ -188,7 +188,7 @@ suite("records that only an unplanned stop leaves", () => {
   test("an address on lo counts as a clone in an ownership record of release 0.4.0", () => {
     const place = { name: "192.0.2.1%lo", address: "192.0.2.1", ip: "192.0.2.1", nic: "lo" };
     const addresses = [{ place, state: "unknown" }];
-    const stored = { format: 1, addresses, serverPorts: [], keeping: "always" };
+    const stored = { format: 1, addresses, unmanaged: [], serverPorts: [], keeping: "always" };
     const { restoring } = stores.requireOpened(stores.openOwnership("", stored));
     assert.deepEqual([restoring.cloned, restoring.restorable], [["192.0.2.1"], []]);
   });
