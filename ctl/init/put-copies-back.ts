@@ -4,7 +4,7 @@ import { isWithin, visibleLine } from "../../base/index.ts";
 import { listDue, listKept, putBack } from "../../site/files/put-back.ts";
 import { toStop } from "../../site/files/stopped.ts";
 import { type Call, isRoot } from "../commands/call.ts";
-import { failed, refuseAll, refused, unreachable } from "../ctl-error.ts";
+import { type CtlError, failed, refuseAll, refused, unreachable } from "../ctl-error.ts";
 import { firstLines } from "../render/render-changes.ts";
 import { renderCause, renderPutBack } from "../render/render-deployment.ts";
 import { nameKeptFolder } from "./change-record.ts";
@@ -21,7 +21,7 @@ export function putCopiesBack(call: Call, words: readonly string[]): void {
     isWithin(realpathSync(word), realpathSync(paths.lib));
   const found = words.map((word) => ({
     word,
-    kept: isOwn(word) ? listKept(realpathSync(word)) : [],
+    kept: isOwn(word) ? readKept(word) : [],
   }));
   refuseAll(
     found.flatMap(({ word, kept }) =>
@@ -45,6 +45,18 @@ export function putCopiesBack(call: Call, words: readonly string[]): void {
     if (isKept)
       terminal.out(`The files that they have replaced are ${renderPutBack([keptFolder])}`);
   } catch (error) {
-    throw failed(renderCause(toStop(error, "this host"), ""));
+    throw toFailure(error);
   }
+}
+
+function readKept(folder: string): ReturnType<typeof listKept> {
+  try {
+    return listKept(realpathSync(folder));
+  } catch (error) {
+    throw toFailure(error);
+  }
+}
+
+function toFailure(error: unknown): CtlError {
+  return failed(renderCause(toStop(error, "this host"), ""));
 }

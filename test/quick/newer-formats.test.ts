@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -11,7 +11,9 @@ import { gzipSync } from "node:zlib";
 import { setup, suite, teardown, test } from "mocha";
 import { initialAgent } from "../../agent/core/agent/index.ts";
 import { BackendKeeper } from "../../agent/node/backend-keeper.ts";
+import { DeploymentRelay } from "../../agent/node/deployment-relay.ts";
 import { PageKeeper } from "../../agent/node/page-keeper.ts";
+import { RenewalKeeper } from "../../agent/node/renewal-keeper.ts";
 import { openDisk } from "../../agent/shell/cluster-disk.ts";
 import { AddressBook } from "../../agent/shell/etcd/index.ts";
 import type { LogEvent } from "../../agent/shell/event-log.ts";
@@ -26,6 +28,8 @@ import { changeDuties, changeRecord } from "../../site/certificates/record.ts";
 import { keepVersions } from "../../site/certificates/versions.ts";
 import { writePages } from "../../site/deploy/differing-pages.ts";
 import { findNewerWork } from "../../site/deploy/refuse-deployments.ts";
+import { KEPT_INDEX } from "../../site/files/kept-files.ts";
+import { listKept } from "../../site/files/put-back.ts";
 import { EXAMPLE_START } from "../support/agent/example-start.ts";
 import { DeployingPair } from "../support/site/deploying-pair.ts";
 import { SiteFolder } from "../support/site/site-folder.ts";
@@ -113,6 +117,43 @@ suite("a newer format among the agent's records", () => {
     await written((done) => openDisk({ folder: folder.top, log }).writeRingSeq(1, done));
     assert.deepEqual(told.at(-1), [order]);
     isRefused(said);
+  });
+
+  test("drafts give no notes for the status, and the agent says why", () => {
+    const isRefused = plant(folder.at("revisions/drafts/web"));
+    const relay = new DeploymentRelay(Object({ stateFolder: folder.top, log: { write: log } }));
+    assert.deepEqual(relay.listNotes("web"), []);
+    isRefused(said);
+  });
+
+  test("the duties for certificates are reported, with no advice to remove them", async () => {
+    const path = folder.at("revisions/certificate-duties.json");
+    const isRefused = plant(path);
+    const agent = initialAgent(EXAMPLE_START, 0, 0);
+    const nginx = { standard: "ocf", provider: "heartbeat", type: "nginx" };
+    const resources = [{ kind: "primitive", id: "web", agent: nginx }];
+    const state = () => Object({ ...agent, cib: { ...agent.cib, resources } });
+    const keeper = new RenewalKeeper({ stateFolder: folder.top, runFolder: folder.top, state });
+    try {
+      const notes = await keeper.listNotes("web");
+      assert.deepEqual(
+        notes.map(({ kind, fix }) => [kind, fix]),
+        [["renewal-broken", ""]],
+      );
+      isRefused(notes[0]?.text);
+    } finally {
+      // Without duties, closing it only ends its timer.
+      rmSync(path);
+      await keeper.close(true);
+    }
+  });
+
+  test("the index of kept copies is refused, and does not pass for an empty one", () => {
+    const isRefused = plant(folder.at(`revisions/kept/web-1/${KEPT_INDEX}`));
+    assert.throws(
+      () => listKept(folder.at("revisions/kept/web-1")),
+      (error) => isRefused(error),
+    );
   });
 
   test("no event is added to the journal", async () => {
