@@ -6,7 +6,7 @@ import {
   findingOf,
   type ResourceStatus,
 } from "../../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
+import { EXAMPLE_STATUS, exampleStatus } from "../../test/support/ctl/example-status.ts";
 import { viewPair } from "./view-pair.ts";
 
 /** An address on ip1, whose state is this; ip2 is ready. */
@@ -19,8 +19,7 @@ function statusWith(state: string, address: Partial<ResourceStatus> = {}): Clust
   const place = { node: "ip1", role: "Started", isManaged: true, isInMaintenance: false };
   const agent = "ocf:heartbeat:IPaddr2";
   const vip = { ...resource, id: "vip", agent, role: "Started", nodes: ["ip1"], places: [place] };
-  return {
-    ...EXAMPLE_STATUS,
+  return exampleStatus({
     nodes: [
       { ...node, name: "ip1", state, isOnline },
       { ...node, name: "ip2", state: "online", isOnline: true },
@@ -30,7 +29,7 @@ function statusWith(state: string, address: Partial<ResourceStatus> = {}): Clust
       { ...ready, node: "ip2", state: "ready" },
     ],
     resources: [{ ...vip, ...address }],
-  };
+  });
 }
 
 suite("what the picture says of a host", () => {
@@ -49,7 +48,7 @@ suite("what the picture says of a host", () => {
 
   for (const [address, note, tone] of [
     [{}, "192.0.2.1", "good"],
-    [{ isFailed: true }, "FAILED", "bad"],
+    [{ isFailed: true, impact: "outage" }, "FAILED", "bad"],
     [{ slowOn: ["ip1"] }, "slow to answer", "warning"],
   ] as const) {
     test(`beside an address stands: ${note}`, () => {
@@ -59,7 +58,10 @@ suite("what the picture says of a host", () => {
   }
 
   test("what runs nowhere stands apart, and clients reach nobody", () => {
-    const view = viewPair(statusWith("online", { nodes: [], places: [] }), new Map());
+    const view = viewPair(
+      statusWith("online", { nodes: [], places: [], impact: "outage" }),
+      new Map(),
+    );
     assert.deepEqual(view.nowhere, [{ id: "vip", note: "stopped", tone: "bad" }]);
     assert.ok(view.hasAddress && view.hosts.every(({ isServing }) => !isServing));
   });

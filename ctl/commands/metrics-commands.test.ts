@@ -6,14 +6,18 @@ import { suite, test } from "mocha";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
 import { exampleEvents } from "../../test/support/agent/example-events.ts";
 import { exampleObstacle } from "../../test/support/ctl/example-obstacle.ts";
-import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
+import {
+  EXAMPLE_NOW_MS,
+  EXAMPLE_STATUS,
+  exampleStatus,
+} from "../../test/support/ctl/example-status.ts";
 import { runWithAgent } from "../../test/support/ctl/run-with-agent.ts";
 import { unreachable } from "../ctl-error.ts";
 
 const [RESOURCE] = EXAMPLE_STATUS.resources;
 
 function agentWith(status: Partial<ClusterStatus>) {
-  return { getStatus: async () => ({ ...EXAMPLE_STATUS, ...status }) };
+  return { getStatus: async () => exampleStatus(status) };
 }
 
 const [DRILL = null] = exampleEvents("1000 p1 drillBegun scenario=switchover");

@@ -8,7 +8,7 @@ import {
   type HeartbeatCounters,
   type ReadinessStatus,
 } from "../../agent/core/model/index.ts";
-import { findingsOf, startedAtMs } from "./status/status-sections.ts";
+import { startedAtMs } from "./status/status-sections.ts";
 
 // The text form of metrics that Prometheus reads (exposition format 0.0.4).
 
@@ -275,7 +275,7 @@ function measured(
 
 /** Every code gets a value, even 0, because an alert needs a series that already exists. */
 function countFindings(status: ClusterStatus): readonly Sample[] {
-  const codes = findingsOf(status).map(({ code }) => code);
+  const codes = status.findings.map(({ code }) => code);
   return [...FINDING_CODES].map(([code, { affects }]) => [
     { code, affects },
     codes.filter((one) => one === code).length,

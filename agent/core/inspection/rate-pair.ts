@@ -2,7 +2,6 @@
  * The one rating of a pair. The headline, `mon -s`, JSON, the metrics, mail and Cockpit all show
  * its result. Source: docs/develop/watch-and-rating.md#one-rating.
  */
-import { isSupportAgent } from "../../../base/index.ts";
 import {
   type ClusterStatus,
   type Finding,
@@ -12,7 +11,6 @@ import {
   type ResourceStatus,
   withoutNumber,
 } from "../model/index.ts";
-import { listFindings } from "./list-findings.ts";
 
 /** All ratings. `disabled`: an operator has stopped the service, which is no outage. */
 export const RATING_LEVELS = ["protected", "at-risk", "not-served", "unknown", "disabled"] as const;
@@ -37,12 +35,10 @@ const OF_OWN_NETWORK = ["own-link-down", "own-network-silent"];
 const RESOURCES_NAMED = 2;
 
 /** Rates the pair by the status of one node. */
-export function ratePair(given: ClusterStatus): Rating {
-  const findings = given.findings.length > 0 ? given.findings : listFindings(given);
-  const status = { ...given, findings };
+export function ratePair(status: ClusterStatus): Rating {
   const found = rateOutage(status) ?? rateDoubt(status) ?? rateDisabled(status);
   if (found !== null) return found;
-  const isAtRisk = findings.some(({ affects }) => affects !== "nothing");
+  const isAtRisk = status.findings.some(({ affects }) => affects !== "nothing");
   return { level: isAtRisk ? "at-risk" : "protected", basis: "none", summary: "" };
 }
 
@@ -102,14 +98,7 @@ function isOfDisabled({ resources }: ClusterStatus, { code, resource }: Finding)
 }
 
 function listWithImpact(status: ClusterStatus, impact: ResourceImpact) {
-  return status.resources.filter((one) => (one.impact || guessImpact(status, one)) === impact);
-}
-
-/** For a resource whose status leaves `impact` empty. */
-function guessImpact({ pending }: ClusterStatus, one: ResourceStatus): ResourceImpact {
-  const isSpare = one.isOrphan || one.agent.startsWith("stonith:") || isSupportAgent(one.agent);
-  if (isSpare || listStartedNodes(one).length > 0) return "none";
-  return one.isDisabled ? "ordered" : pending.length > 0 ? "underWay" : "outage";
+  return status.resources.filter((one) => one.impact === impact);
 }
 
 /** The reason is that of a server, if one is among them: an address only depends on it. */

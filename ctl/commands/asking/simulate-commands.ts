@@ -12,7 +12,6 @@ import { hideParameterSecrets } from "../../parameter-secrets.ts";
 import { oneWord, optionalWord, parseChoice } from "../../parse/parse-values.ts";
 import { counted } from "../../render/listing-parts.ts";
 import { pageOf } from "../../render/shown-line.ts";
-import { findingsOf } from "../../render/status/status-sections.ts";
 import { renderWallTime } from "../../render/wall-time.ts";
 import { inLines, renderJson } from "../../shown-facts.ts";
 import { expectNodes, unknownResource } from "../../unknown-name.ts";
@@ -298,7 +297,7 @@ function findRunning(
   found: readonly PlacedFinding[],
 ): readonly PlacedFinding[] {
   const codes = new Set(found.map(({ code }) => code));
-  return findingsOf(status)
+  return status.findings
     .filter(({ code }) => !codes.has(code))
     .map((one) => warningOf(one.code, { path: "cluster", expected: renderFinding(one) }));
 }

@@ -9,7 +9,6 @@ import {
   causesOf,
   clusterSummary,
   failedActions,
-  findingsOf,
   migrationSummary,
   nodeAttributes,
   nodeList,
@@ -74,7 +73,7 @@ export function renderMonLine(status: ClusterStatus): { line: string; isOk: bool
     ...findings.filter((one) => !isAboutClients(one)).map(({ summary }) => summary),
   ];
   // A part that is degraded while clients are served is told, and is no alarm.
-  const degraded = findingsOf(status).find(({ code }) => code === "service-degraded");
+  const degraded = status.findings.find(({ code }) => code === "service-degraded");
   const note = degraded === undefined ? "" : `; degraded: ${degraded.summary}`;
   if (troubles.length > 0) {
     return { line: `CLUSTER WARN: ${troubles.join(", ")}${note}`, isOk: false };

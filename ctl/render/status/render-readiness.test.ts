@@ -3,7 +3,11 @@ import { suite, test } from "mocha";
 import { listFindings } from "../../../agent/core/inspection/index.ts";
 import type { ClusterStatus, ReadinessStatus } from "../../../agent/core/model/index.ts";
 import { exampleObstacle } from "../../../test/support/ctl/example-obstacle.ts";
-import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import {
+  EXAMPLE_NOW_MS,
+  EXAMPLE_STATUS,
+  exampleStatus,
+} from "../../../test/support/ctl/example-status.ts";
 import { renderAge } from "../wall-time.ts";
 import { renderDriftReport } from "./render-drift.ts";
 import { renderMonLine } from "./render-mon.ts";
@@ -26,7 +30,7 @@ const EXPIRES = exampleObstacle("webserver", "certificate a.pem: expires in 3 da
 });
 
 function withReadiness(...readiness: readonly ReadinessStatus[]): ClusterStatus {
-  return { ...EXAMPLE_STATUS, readiness };
+  return exampleStatus({ readiness });
 }
 
 suite("failover readiness in the status", () => {

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
-import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import {
+  EXAMPLE_NOW_MS,
+  EXAMPLE_STATUS,
+  exampleStatus,
+} from "../../../test/support/ctl/example-status.ts";
 import { renderResource } from "../render-resources.ts";
 import { wholeLine } from "../shown-line.ts";
 import { type MonOptions, renderMon, renderMonLine } from "./render-mon.ts";
@@ -17,10 +21,6 @@ import { failedActions } from "./status-sections.ts";
 const DAEMON = { isActive: true, isEnabled: true };
 const [ADDRESS, WEB] = EXAMPLE_STATUS.resources;
 assert.ok(ADDRESS !== undefined && WEB !== undefined);
-
-function changed(difference: Partial<ClusterStatus>): ClusterStatus {
-  return { ...EXAMPLE_STATUS, ...difference };
-}
 
 function withNode(name: string, difference: object): readonly ClusterStatus["nodes"][number][] {
   return EXAMPLE_STATUS.nodes.map((node) =>
@@ -77,12 +77,15 @@ Daemon Status:
   });
 
   test("the peer is gone, one resource is disabled, another has failed", () => {
-    const status = changed({
+    const status = exampleStatus({
       dc: "p1",
       warnings: ["node p2 is lost", "there is no standby"],
       pending: ["start of webserver on p1"],
       nodes: withNode("p2", { state: "OFFLINE", isOnline: false, release: "" }),
-      resources: [ADDRESS, { ...WEB, role: "Stopped", nodes: [], isDisabled: true }],
+      resources: [
+        ADDRESS,
+        { ...WEB, role: "Stopped", nodes: [], isDisabled: true, impact: "ordered" },
+      ],
       disabledCount: 1,
       failures: [FAILURE],
       isMaintenance: true,
@@ -131,7 +134,7 @@ to fix: lbctl property set maintenance-mode=false`,
   });
 
   test("--full has ids, links, counters, reasons and the arithmetic", () => {
-    const status = changed({
+    const status = exampleStatus({
       nodes: withNode("p1", { attributes: { rack: "a", standby: "off" } }),
       resources: [ADDRESS, { ...WEB, reason: "runs where virtual_ip runs", repairs: 2 }],
       failures: [FAILURE],
@@ -215,25 +218,25 @@ Daemon Status:
   ] as const;
   for (const [state, line, online] of nodeRows) {
     test(`a node that is ${state} has a line of its own`, () => {
-      const status = changed({ nodes: withNode("p1", { state }) });
+      const status = exampleStatus({ nodes: withNode("p1", { state }) });
       const text = textOf(status, { isFull: false, daemon: DAEMON });
       assert.ok(text.includes(`Node List:\n${line}\n${online}\n`), text);
     });
   }
 
   test("no DC, no quorum, two releases", () => {
-    const none = renderStatusCluster(changed({ dc: "" }));
+    const none = renderStatusCluster(exampleStatus({ dc: "" }));
     assert.match(none, / {3}\* Current DC: NONE\n/);
     const quorum = { ...EXAMPLE_STATUS.quorum, isQuorate: false };
     const nodes = withNode("p1", { release: "0.2.0" });
     assert.match(
-      renderStatusCluster(changed({ quorum, nodes })),
+      renderStatusCluster(exampleStatus({ quorum, nodes })),
       /Current DC: p2 \(version 0\.1\.0\) - MIXED-VERSION partition WITHOUT quorum/,
     );
   });
 
   test("resources of a group stand below it", () => {
-    const status = changed({
+    const status = exampleStatus({
       resources: [
         { ...ADDRESS, group: "lb" },
         { ...WEB, group: "lb" },
@@ -247,11 +250,14 @@ Daemon Status:
     * webserver\t(ocf:heartbeat:apache):\t Started p1
   * alone\t(ocf:heartbeat:apache):\t Started p1`,
     );
-    assert.equal(renderStatusResources(changed({ resources: [] })), "NO resources configured");
+    assert.equal(
+      renderStatusResources(exampleStatus({ resources: [] })),
+      "NO resources configured",
+    );
   });
 
   test("nodes by state", () => {
-    const status = changed({ nodes: withNode("p2", { state: "standby" }) });
+    const status = exampleStatus({ nodes: withNode("p2", { state: "standby" }) });
     assert.equal(
       renderStatusNodes(status),
       `Cluster Nodes:
@@ -318,7 +324,7 @@ suite("failed actions", () => {
   ] as const;
   for (const [name, difference, expected] of rows) {
     test(name, () => {
-      const status = changed({ failures: [{ ...FAILURE, ...difference }] });
+      const status = exampleStatus({ failures: [{ ...FAILURE, ...difference }] });
       assert.deepEqual(failedActions(status, false), [
         "Failed Resource Actions:",
         `  * ${expected}`,
@@ -382,7 +388,7 @@ suite("lbctl mon as crm_mon prints it", () => {
   const tail = (text: string, from: string): string => text.slice(text.indexOf(from));
 
   test("-1 -o: the history without old and empty records", () => {
-    const status = changed({ operations });
+    const status = exampleStatus({ operations });
     const text = renderMon(status, { ...options, withOperations: true });
     assert.equal(
       tail(text, "Node List:"),
@@ -407,7 +413,7 @@ Operations:
   });
 
   test("-1 -r -n -t: by node, with times", () => {
-    const status = changed({ operations: operations.slice(0, 3) });
+    const status = exampleStatus({ operations: operations.slice(0, 3) });
     const text = renderMon(status, {
       ...options,
       withInactive: true,
@@ -438,7 +444,7 @@ exec-time="77ms" queue-time="0ms" rc=0 (ok)`,
   });
 
   test("inactive resources are shown with -r only", () => {
-    const status = changed({ resources: [{ ...WEB, role: "Stopped", nodes: [] }] });
+    const status = exampleStatus({ resources: [{ ...WEB, role: "Stopped", nodes: [] }] });
     assert.match(renderMon(status, options), /Active Resources:\n {2}\* No active resources/);
     assert.match(renderMon(status, { ...options, withInactive: true }), /\t Stopped/);
   });
@@ -454,12 +460,12 @@ exec-time="77ms" queue-time="0ms" rc=0 (ok)`,
       isOk: true,
     });
     const nodes = withNode("p2", { state: "OFFLINE", isOnline: false });
-    assert.deepEqual(renderMonLine(changed({ nodes })), {
+    assert.deepEqual(renderMonLine(exampleStatus({ nodes })), {
       line: "CLUSTER WARN: offline node: p2",
       isOk: false,
     });
-    const resources = [{ ...WEB, role: "Stopped", nodes: [] }];
-    assert.deepEqual(renderMonLine(changed({ resources })), {
+    const resources = [{ ...WEB, role: "Stopped", nodes: [], impact: "outage" } as const];
+    assert.deepEqual(renderMonLine(exampleStatus({ resources })), {
       line: `CLUSTER WARN: stopped resource: ${WEB.id}`,
       isOk: false,
     });

@@ -22,7 +22,6 @@ import {
   causesOf,
   clusterSummary,
   failedActions,
-  findingsOf,
   migrationSummary,
   nodeAttributes,
   nodeList,
@@ -124,7 +123,7 @@ export function renderStatusNodes(status: ClusterStatus): string {
  */
 export function listWarnings(status: ClusterStatus, program = "lbctl"): readonly ShownLine[] {
   return [
-    ...listOtherWarnings(status, findingsOf(status)).map((text) => ({ text })),
+    ...listOtherWarnings(status, status.findings).map((text) => ({ text })),
     ...causesOf(status).map((finding): ShownLine => {
       const [{ text }, tone, found] = [finding, TONES[finding.affects], commandOf(finding)];
       // Only the first word of the command is ours for certain: the others may be a user's.

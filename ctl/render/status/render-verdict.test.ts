@@ -7,7 +7,11 @@ import {
 } from "../../../agent/core/model/index.ts";
 import { ended, exampleEvents } from "../../../test/support/agent/example-events.ts";
 import { exampleObstacle } from "../../../test/support/ctl/example-obstacle.ts";
-import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import {
+  EXAMPLE_NOW_MS,
+  EXAMPLE_STATUS,
+  exampleStatus,
+} from "../../../test/support/ctl/example-status.ts";
 import { renderMonLine } from "./render-mon.ts";
 import { judgeStatus, renderVerdict } from "./render-verdict.ts";
 
@@ -15,7 +19,8 @@ const [ADDRESS, WEB] = EXAMPLE_STATUS.resources;
 assert.ok(ADDRESS !== undefined && WEB !== undefined);
 const [PLACE] = WEB.places;
 assert.ok(PLACE !== undefined);
-const STOPPED = { ...WEB, role: "Stopped", nodes: [], places: [] };
+const STOPPED = { ...WEB, role: "Stopped", nodes: [], places: [], impact: "outage" } as const;
+const TURNED_OFF = { ...STOPPED, isDisabled: true, impact: "ordered" } as const;
 
 const READY: ReadinessStatus = {
   node: "p2",
@@ -114,7 +119,11 @@ suite("the verdict of lbctl status", () => {
     ],
     [
       "nothing runs a resource, and the cluster knows why",
-      { resources: [ADDRESS, STOPPED], findings: [NO_QUORUM, WAITS], pending: ["due"] },
+      {
+        resources: [ADDRESS, { ...STOPPED, impact: "underWay" }],
+        findings: [NO_QUORUM, WAITS],
+        pending: ["due"],
+      },
       "bad",
       "webserver is NOT RUNNING on p1: waiting for p2.",
     ],
@@ -134,14 +143,20 @@ suite("the verdict of lbctl status", () => {
     ],
     [
       "on its way",
-      { resources: [ADDRESS, STOPPED], pending: ["start of webserver on p1"] },
+      {
+        resources: [ADDRESS, { ...STOPPED, impact: "underWay" }],
+        pending: ["start of webserver on p1"],
+      },
       "bad",
       "webserver is not running yet: start of webserver on p1.",
     ],
     [
       "a start that takes long",
       {
-        resources: [ADDRESS, { ...WEB, places: [{ ...PLACE, role: "Starting" }] }],
+        resources: [
+          ADDRESS,
+          { ...WEB, places: [{ ...PLACE, role: "Starting" }], impact: "underWay" },
+        ],
         pending: ["start of webserver on p1"],
       },
       "warning",
@@ -177,7 +192,7 @@ suite("the verdict of lbctl status", () => {
     [
       "clients miss what somebody has disabled",
       {
-        resources: [ADDRESS, { ...STOPPED, isDisabled: true }],
+        resources: [ADDRESS, TURNED_OFF],
         lastInterruption: { ...INTERRUPTION, untilWallMs: 0, cause: DISABLED },
       },
       "warning",
@@ -236,7 +251,7 @@ suite("the verdict of lbctl status", () => {
   ];
   for (const [name, changes, tone, text] of rows) {
     test(name, () => {
-      const lines = renderVerdict({ ...EXAMPLE_STATUS, ...changes });
+      const lines = renderVerdict(exampleStatus(changes));
       assert.deepEqual([lines.map((line) => line.text).join("\n"), lines[0]?.tone], [text, tone]);
     });
   }
@@ -255,7 +270,7 @@ suite("the first line with one address on each host", () => {
       { ...checked, node: "ip1", state: "ready" },
       { ...checked, node: "ip2", state },
     ] as const;
-    return judgeStatus({ ...EXAMPLE_STATUS, resources, readiness }).state;
+    return judgeStatus(exampleStatus({ resources, readiness })).state;
   };
 
   test("says which host has which, and calls neither the standby", () => {
@@ -308,7 +323,7 @@ test("an earlier interruption is left out during a move, whose own is not known 
 test("a node that has lost contact says with whom, also while a resource is disabled", () => {
   const { state } = judgeStatus({
     ...EXAMPLE_STATUS,
-    resources: [ADDRESS, { ...STOPPED, isDisabled: true }],
+    resources: [ADDRESS, TURNED_OFF],
     readiness: [READY],
     findings: [findingOf("peer-away", { node: "p1", text: "lost" })],
     lastInterruption: { ...INTERRUPTION, untilWallMs: 0, cause: DISABLED },

@@ -1,6 +1,6 @@
 /** The sections that `status` and `mon` share. Each is a list of lines, title first. */
 import { isProbe } from "../../../agent/core/history/index.ts";
-import { listFindings, mergeCauses } from "../../../agent/core/inspection/index.ts";
+import { mergeCauses } from "../../../agent/core/inspection/index.ts";
 import {
   type ClusterStatus,
   type Coverage,
@@ -287,14 +287,9 @@ export function startedAtMs(
   return Math.max(0, ...kept.map(({ startedWallMs = 0 }) => startedWallMs));
 }
 
-/** The findings of a status. If it lists none, they are derived from its other members. */
-export function findingsOf(status: ClusterStatus): readonly Finding[] {
-  return status.findings.length > 0 ? status.findings : listFindings(status);
-}
-
-/** The same for people: one for each cause. */
+/** The findings of a status for people: one for each cause. */
 export function causesOf(status: ClusterStatus): readonly Finding[] {
-  return mergeCauses(status, findingsOf(status));
+  return mergeCauses(status, status.findings);
 }
 
 // The kinds of failure, how the current settings cope with each, and the timing behind that.

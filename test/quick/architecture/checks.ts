@@ -212,7 +212,7 @@ function readsOf(names: string): RegExp {
 const READS_FIX = readsOf("fix|lookAt");
 const READS_TEXT_OR_FIX = readsOf("text|fix|lookAt");
 /** Any text is called `text`, so that name counts only where the cluster's findings are handled. */
-const HANDLES_FINDINGS = /\b(?:Finding|DriftRemedy|findingsOf|causesOf)\b|[.{,] ?findings\b/;
+const HANDLES_FINDINGS = /\b(?:Finding|DriftRemedy|causesOf)\b|[.{,] ?findings\b/;
 const SEES_THE_STATUS = /^(?:agent\/core|ctl|cockpit)\//;
 
 /** Files that handle findings, and in which `text` is something else. */

@@ -14,7 +14,6 @@ import type { Alert, Primitive } from "../../../agent/core/model/index.ts";
 import { CLUSTER_METRICS, renderMetrics } from "../../../ctl/render/render-metrics.ts";
 import { renderMonLine, renderRatedLine } from "../../../ctl/render/status/render-mon.ts";
 import { judgeStatus } from "../../../ctl/render/status/render-verdict.ts";
-import { findingsOf } from "../../../ctl/render/status/status-sections.ts";
 import { ended as endedLine, exampleEvents } from "../../support/agent/example-events.ts";
 import { EXAMPLE_NOW_MS } from "../../support/ctl/example-status.ts";
 import { listStatuses } from "./examples.ts";
@@ -171,7 +170,7 @@ suite("the rating of a pair", () => {
 
   test("mon -s warns in every situation with a finding that affects anything", () => {
     for (const [name, status] of listStatuses()) {
-      const isHarmless = findingsOf(status).every(({ affects }) => affects === "nothing");
+      const isHarmless = status.findings.every(({ affects }) => affects === "nothing");
       assert.equal(renderMonLine(status).isOk, isHarmless, name);
     }
   });

@@ -1,3 +1,4 @@
+import { listFindings } from "../../../agent/core/inspection/index.ts";
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
 
 /** The wall clock of the examples: a Friday evening in local time, whatever the time zone is. */
@@ -113,3 +114,9 @@ export const EXAMPLE_STATUS: ClusterStatus = {
     remedies: [],
   },
 };
+
+/** The example with changes. Unless they name findings, it has those that an agent would derive. */
+export function exampleStatus(changes: Partial<ClusterStatus>): ClusterStatus {
+  const facts = { ...EXAMPLE_STATUS, ...changes };
+  return { ...facts, findings: changes.findings ?? listFindings(facts) };
+}

@@ -295,7 +295,7 @@ export interface ResourceStatus {
   readonly slowOn?: readonly string[];
   /** The virtual IP that it stands for. Absent or "": it is no address. */
   readonly address?: string;
-  /** Absent or "": it runs well, or the release does not say. */
+  /** Absent or "": it runs well. */
   readonly impact?: ResourceImpact | "";
   /** True for a `systemd:` resource that is a server by its parameter `ports`. */
   readonly isServerUnit?: boolean;
