@@ -165,10 +165,6 @@ export class Simulation {
     });
   }
 
-  get hasOlderRelease(): boolean {
-    return this.programs.some((program) => program !== AgentProcess);
-  }
-
   /** One line of the trace. */
   write(where: string, text: string): void {
     this.trace.write(this.timeline.nowMs, where, text);

@@ -139,8 +139,6 @@ export class Availability {
     this.#outages.set(site.address, { sinceMs, situation, causes });
     const limitMs = outageMaxMs(sim);
     if (able === undefined || nowMs - sinceMs <= limitMs) return;
-    // Older releases made no such promise: mixed-pair.ts compares their outages.
-    if (sim.hasOlderRelease) return;
     const problem = `${site.address} is not served for ${limitMs} ms, and ${able.name} could serve`;
     throw new Violation(problem, nowMs);
   }

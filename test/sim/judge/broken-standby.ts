@@ -53,9 +53,9 @@ export class BrokenStandby {
 
   #isOnlyFault(host: Host, owner: Host): boolean {
     if (host.serviceFaults.size !== 1 || !host.serviceFaults.has("way in")) return false;
-    const { network, witness, config, hasOlderRelease } = this.#sim;
+    const { network, witness, config } = this.#sim;
     if (network.wellSinceMs === null || witness?.isWell === false) return false;
-    if (config.watchdog !== undefined || hasOlderRelease) return false;
+    if (config.watchdog !== undefined) return false;
     const { cib } = host.disk.content;
     const isWatched = cib !== null && readProperty(cib.properties, "service-watch") === "move";
     const isSound = ({ heartbeat, troubles, active }: Host): boolean =>

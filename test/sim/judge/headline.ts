@@ -5,6 +5,7 @@ import { describeStatus } from "../../../agent/core/agent/index.ts";
 import { listPrimitives } from "../../../agent/core/model/index.ts";
 import { judgeStatus } from "../../../ctl/render/status/render-verdict.ts";
 import type { Simulation } from "../simulation.ts";
+import { AgentProcess } from "../world/agent-process.ts";
 import type { Host } from "../world/host.ts";
 import { Violation } from "./violation.ts";
 
@@ -25,8 +26,8 @@ export class Headline {
   }
 
   afterEvent(): void {
-    const { timeline, hosts, hasOlderRelease } = this.#sim;
-    if (timeline.nowMs - this.#sampledAtMs < SAMPLE_MS || hasOlderRelease) return;
+    const { timeline, hosts } = this.#sim;
+    if (timeline.nowMs - this.#sampledAtMs < SAMPLE_MS) return;
     this.#sampledAtMs = timeline.nowMs;
     const unserved = listUnserved(hosts);
     const lives = hosts.map((one) => [isWorking(one), one.agent?.startedAtMs, one.resumedAtMs]);
@@ -44,9 +45,9 @@ export class Headline {
     const [address] = listUnserved(hosts);
     if (address === undefined) return;
     for (const host of hosts.filter(isWorking)) {
-      const state = host.agent?.state();
-      if (state === undefined) continue;
-      const status = describeStatus(state, host.clockMs());
+      // In a mixed pair, `describeStatus` cannot read the state of the other release's agent.
+      if (!(host.agent instanceof AgentProcess)) continue;
+      const status = describeStatus(host.agent.state(), host.clockMs());
       const line = judgeStatus(status).state;
       tally.judge(RULE);
       if (!line.startsWith("Serving") || status.findings.length > 0) continue;

@@ -209,9 +209,9 @@ function listBlocking(one: Case): readonly HostRecord[] {
 }
 
 /** True when a failed stop has to end on this host once its resource has. */
-function takesProof({ hasOlderRelease, fenceDevice }: Simulation, record: HostRecord): boolean {
+function takesProof({ fenceDevice }: Simulation, record: HostRecord): boolean {
   const isFenced = fenceDevice.isInForce || record.cib?.properties["stonith-enabled"] === "true";
-  return isAutoRecovering(record) && !isFenced && !hasOlderRelease;
+  return isAutoRecovering(record) && !isFenced;
 }
 
 function isAutoRecovering({ cib }: HostRecord): boolean {
@@ -254,7 +254,7 @@ function lacksWitness(one: Case): boolean {
   const record = witness.recordOf(peer.side);
   if (record === null) return true;
   if (record.right === "sole" && theirs.mayBeSole) {
-    const isKept = !mayPromiseEnd(sim, peer) || mayBeUnmanaged(peer) || sim.hasOlderRelease;
+    const isKept = !mayPromiseEnd(sim, peer) || mayBeUnmanaged(peer);
     return isKept || isTimeoutOpen(one);
   }
   return record.ring <= (host.disk.content.leftRing ?? -1);

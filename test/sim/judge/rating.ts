@@ -129,12 +129,11 @@ export class RatingJudge {
 
   /** False if more is wrong than the site. */
   #isWhole(): boolean {
-    const { hosts, hasOlderRelease } = this.#sim;
     const isWhole = (host: Host): boolean => {
       const state = isWorking(host) ? host.agent?.state() : undefined;
       return state?.ring?.hasPeer === true;
     };
-    return hosts.every(isWhole) && !hasOlderRelease;
+    return this.#sim.hosts.every(isWhole);
   }
 
   /** The host that clients reach. Without one they fail, and other judges read the status. */

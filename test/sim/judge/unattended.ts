@@ -188,7 +188,6 @@ export class Unattended {
     const { guardFailedAt, stoppedAt, workingAt } = this.#seen[host.side];
     const peer = this.#peerOf(host);
     const recentMs = this.#now - this.#hangMs - tokenTimeoutMs;
-    if (this.#sim.hasOlderRelease) return "an older release";
     // A lease outlasts its guard by seconds.
     const isGuardDead = host.heartbeat === null && guardFailedAt >= host.heartbeatEndedAtMs;
     if (isGuardDead || guardFailedAt > recentMs) return "the guard has failed too";
