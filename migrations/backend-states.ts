@@ -3,8 +3,14 @@ import { COUNT, choice, list, mapOf, object, TEXT } from "../agent/core/model/in
 import { openChecked } from "./opened.ts";
 
 const MODE = choice(["ready", "drain", "maint"]);
+
+/** A list of `BackendOrder`. */
+export const BACKEND_ORDERS = list(
+  object({ resource: TEXT, name: TEXT, mode: MODE, count: COUNT, node: TEXT }),
+);
+
 const BACKENDS = object({
-  orders: list(object({ resource: TEXT, name: TEXT, mode: MODE, count: COUNT, node: TEXT })),
+  orders: BACKEND_ORDERS,
   seen: mapOf(object({ worker: TEXT, modes: mapOf(MODE) })),
 });
 

@@ -45,6 +45,9 @@ export function withAuthority(
   return listKept().find(({ fingerprint }) => fingerprint === recorded.fingerprint) ?? recorded;
 }
 
+/** The troubles that an exchange has left. */
+export const TROUBLES = list(object({ text: TEXT, fix: TEXT, isNotice: optional(TRUE) }));
+
 const DUTIES = object({
   adopted: TEXTS,
   brought: TEXTS,
@@ -53,7 +56,7 @@ const DUTIES = object({
   watched: mapOf(nullable(TEXT)),
   owed: VALUES,
   isUnfinished: FLAG,
-  troubles: list(object({ text: TEXT, fix: TEXT, isNotice: optional(TRUE) })),
+  troubles: TROUBLES,
 });
 
 /** `certificate-duties.json`. That of 0.5.0 has no `renewedByDns`. */
@@ -68,7 +71,8 @@ export function openCertificateHistory(file: string, stored: unknown) {
   return openChecked(file, stored, HISTORY);
 }
 
-const PARCEL = object({ scope: SCOPE, files: TEXT, gone: TEXTS });
+/** A `Parcel`. */
+export const PARCEL = object({ scope: SCOPE, files: TEXT, gone: TEXTS });
 
 /** `certificates-open.json`: the files that are being installed. */
 export function openCertificateParcel(file: string, stored: unknown) {

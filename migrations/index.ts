@@ -1,4 +1,4 @@
-export { openBackendOrders } from "./backend-states.ts";
+export { BACKEND_ORDERS, openBackendOrders } from "./backend-states.ts";
 export {
   openAcceptedGaps,
   openBackup,
@@ -11,6 +11,8 @@ export {
   openCertificateHistory,
   openCertificateParcel,
   openCertificates,
+  PARCEL,
+  TROUBLES,
   withAuthority,
 } from "./certificate-records.ts";
 export {
@@ -48,9 +50,14 @@ export {
   type Opener,
   requireOpened,
   requireWritable,
+  TEXTS,
+  TRUE,
   unlessDamaged,
+  WORD,
 } from "./opened.ts";
 export {
+  DEPLOYMENT,
+  LEFT_PATHS,
   openContentChanges,
   openDeployment,
   openDifferingPages,
@@ -59,6 +66,9 @@ export {
   openKeptEntry,
   openPlan,
   openRevisionList,
+  REVISION_LIST_MEMBERS,
+  STEP_MEMBERS,
+  STOP,
 } from "./revision-records.ts";
 export {
   answersOrigins,
@@ -68,6 +78,7 @@ export {
   withMixedTrees,
   withNoteFlags,
 } from "./site-calls.ts";
+export { FILE_ENTRY, LAYOUT, LEFT_CONTENT, SCOPE, SITE_PATH, SITE_SOURCE } from "./site-shapes.ts";
 export {
   openAskedPlaces,
   openCommonPatch,

@@ -23,12 +23,14 @@ import {
   SITE_SOURCE,
 } from "./site-shapes.ts";
 
-const REVISIONS = object({
+/** The members of a `RevisionList`. */
+export const REVISION_LIST_MEMBERS = {
   inForce: COUNT,
   revisions: list(REVISION),
   scope: optional(SCOPE),
   site: optional(SITE_SOURCE),
-});
+};
+const REVISIONS = object(REVISION_LIST_MEMBERS);
 
 /** `lists/RESOURCE`. Its revisions stay as they were made; see `earlier-revisions.ts`. */
 export function openRevisionList(file: string, stored: unknown) {
@@ -56,20 +58,28 @@ export function openKeptEntry(file: string, stored: unknown) {
   return openChecked(file, stored, KEPT);
 }
 
-const STEPS = list(
-  object({
-    work: choice(["prepare", "leave", "put", "load", "compare", "commit", "undo"]),
-    node: TEXT,
-  }),
-);
-const DEPLOYMENT = object({
+/** The members of a `DeployStep`. */
+export const STEP_MEMBERS = {
+  work: choice(["prepare", "leave", "put", "load", "compare", "commit", "undo"]),
+  node: TEXT,
+};
+const STEPS = list(object(STEP_MEMBERS));
+
+/** A `DeployStop`. */
+export const STOP = object({ code: WORD, node: TEXT, subject: TEXT });
+
+/** A list of `LeftPath`. */
+export const LEFT_PATHS = list(object({ node: TEXT, path: TEXT }));
+
+/** A `Deployment`. */
+export const DEPLOYMENT = object({
   id: TEXT,
   leader: TEXT,
   plan: TEXT,
   ahead: STEPS,
   reached: STEPS,
-  stop: nullable(object({ code: WORD, node: TEXT, subject: TEXT })),
-  left: optional(list(object({ node: TEXT, path: TEXT }))),
+  stop: nullable(STOP),
+  left: optional(LEFT_PATHS),
 });
 
 /** `open.json`: the deployment under way. */

@@ -70,6 +70,9 @@ export const SITE_SOURCE = object({
   writer: optional(object({ users: TEXTS, open: TEXTS, code: TEXTS })),
 });
 
+/** A list of `LeftContent`. */
+export const LEFT_CONTENT = list(object({ path: TEXT, why: WORD }));
+
 /** A `ContentLayout`. */
 export const LAYOUT = object({
   included: TEXTS,
@@ -77,7 +80,7 @@ export const LAYOUT = object({
   tops: TEXTS,
   followed: TEXTS,
   switches: TEXTS,
-  left: list(object({ path: TEXT, why: WORD })),
+  left: LEFT_CONTENT,
 });
 
 /** The layout of a site without content. */

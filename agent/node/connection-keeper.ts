@@ -8,6 +8,7 @@ import {
   type ConnectionsEffect,
   type ConnectionsEvent,
   connectionsDeadline,
+  hasMalformedChange,
   NO_CONNECTIONS,
   stepConnections,
 } from "../core/agent/index.ts";
@@ -55,8 +56,11 @@ export class ConnectionKeeper {
 
   constructor(ports: KeeperPorts) {
     this.#ports = ports;
-    const deliver = (text: string): void => this.#step({ kind: "peerTold", text });
-    this.channel = new SideChannel("connections", { send: ports.send, deliver });
+    const deliver = (text: string): void => {
+      if (hasMalformedChange(text)) this.channel.reportDropped("a line that names no connection");
+      this.#step({ kind: "peerTold", text });
+    };
+    this.channel = new SideChannel("connections", { send: ports.send, log: ports.log, deliver });
   }
 
   /** Call it after each turn of the core. */

@@ -7,10 +7,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
-import { messageOf, oneLine } from "../../base/index.ts";
+import { asObject, messageOf, oneLine, parseJson } from "../../base/index.ts";
 import { areUnchanged } from "../../linux/host-checks/index.ts";
 import { openJsonFile } from "../../linux/json-file.ts";
-import { openDrafts } from "../../migrations/index.ts";
+import { BACKEND_ORDERS, openDrafts } from "../../migrations/index.ts";
 import { type AgentState, describeDeployed } from "../core/agent/index.ts";
 import {
   type BackendOrder,
@@ -25,6 +25,7 @@ import {
 } from "../core/deployment/index.ts";
 import {
   BACKEND_ORDERS_PREFIX,
+  fitsShape,
   type MessagePacket,
   type ResourceNote,
 } from "../core/model/index.ts";
@@ -64,6 +65,7 @@ export class DeploymentRelay {
   /** Clients that are still waiting to be handed to the worker. */
   readonly #handing = new Set<Socket>();
   #isDeaf = false;
+  #meetingAgain: NodeJS.Timeout | undefined;
   #onWhole = (): void => {};
 
   constructor(ports: RelayPorts) {
@@ -72,6 +74,8 @@ export class DeploymentRelay {
     this.#channel = new SideChannel("deployments", {
       send: ports.send,
       deliver: (text) => this.#deliver(text),
+      log: (event) => ports.log.write(event),
+      onTextLost: () => this.#giveUpCalls(),
       onStepped: (isDeaf) => this.#noteHearing(isDeaf),
     });
     this.#listener = createServer({ pauseOnConnect: true }, (socket) => {
@@ -143,10 +147,28 @@ export class DeploymentRelay {
 
   #deliver(text: string): void {
     if (text === RESET) this.#reset();
-    else if (text.startsWith(BACKEND_ORDERS_PREFIX))
-      this.#ports.backends((keeper) => keeper.merge(JSON.parse(text.slice(1)).orders));
+    else if (text.startsWith(BACKEND_ORDERS_PREFIX)) this.#takeOrders(text);
     else if (this.#start()) this.#tell({ kind: "text", text });
     else setImmediate(() => this.#sendText(RESET));
+  }
+
+  #takeOrders(text: string): void {
+    const { orders } = asObject(parseJson(text.slice(1)));
+    if (fitsShape(BACKEND_ORDERS, orders)) this.#ports.backends((keeper) => keeper.merge(orders));
+    else this.#channel.reportDropped("orders for backends in a wrong form");
+  }
+
+  /**
+   * Either host may be waiting for a text that was dropped, so both act as if the other were lost.
+   * A leader repeats the order to commit as soon as they meet again, hence the pause.
+   */
+  #giveUpCalls(): void {
+    this.#tell({ kind: "peerLost" });
+    this.#meetingAgain ??= setTimeout(() => {
+      this.#meetingAgain = undefined;
+      if (this.#channel.isOpen && !this.#isDeaf) this.#reset();
+      this.#sendText(RESET);
+    }, RESTART_MS).unref();
   }
 
   #reset(): void {
@@ -210,7 +232,10 @@ export class DeploymentRelay {
     else if (said.kind === "log") log.write({ level: "info", ...said });
     else if (said.kind === "probing") this.#ports.onProbing(said.count > 0);
     else if (said.kind === "filesWhole") this.#onWhole();
-    else if (said.kind === "idle") {
+    else if (said.kind === "dropped") {
+      this.#channel.reportDropped(said.problem);
+      this.#giveUpCalls();
+    } else if (said.kind === "idle") {
       // It is not idle if a message is still on its way to it.
       if (this.#worker?.child !== child || this.#worker.sent !== said.seen) return;
       this.#tell({ kind: "end" });

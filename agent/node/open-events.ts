@@ -236,6 +236,7 @@ const WORDS: Readonly<Record<Exclude<EventName, EventCode>, string>> = {
   nodeLeftOff: "the fenced node was not switched on again",
   notifyFailed: "systemd was not notified",
   orderRefused: "an operation was refused",
+  peerTextDropped: "a malformed message of the other node was dropped",
   probeFailed: "the service watch could not count or probe",
   recordingFailed: "the decisions were not recorded",
   rehearsalFailed: "the rehearsal of a takeover failed",

@@ -14,22 +14,30 @@ import {
   stepTime,
 } from "../core/messaging/index.ts";
 import { CHANNEL_REPRESENTATIVES, type MessagePacket } from "../core/model/index.ts";
+import type { LogEvent } from "../shell/event-log.ts";
+
+type Subject = keyof typeof CHANNEL_REPRESENTATIVES;
 
 interface SidePorts {
   readonly send: (packet: MessagePacket) => void;
   readonly deliver: (text: string) => void;
+  readonly log: (event: LogEvent) => void;
+  /** Called when a text had wrong fragments. That is reported already. */
+  readonly onTextLost?: () => void;
   /** Called after each step, with true while the peer acknowledges nothing. */
   readonly onStepped?: (isUnheard: boolean) => void;
 }
 
 export class SideChannel {
+  readonly #subject: Subject;
   readonly #mark: number;
   readonly #ports: SidePorts;
   #ends: Channel["ends"] | undefined;
   #channel: Channel | null = null;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(subject: keyof typeof CHANNEL_REPRESENTATIVES, ports: SidePorts) {
+  constructor(subject: Subject, ports: SidePorts) {
+    this.#subject = subject;
     this.#mark = CHANNEL_REPRESENTATIVES[subject];
     this.#ports = ports;
   }
@@ -61,11 +69,20 @@ export class SideChannel {
     return sent?.kind === "queued";
   }
 
+  /** Tells the log, and so the status, of a malformed text of the peer. */
+  reportDropped(problem: string): void {
+    const fields = { problem: `${this.#subject}: ${problem}` };
+    this.#ports.log({ level: "error", event: "peerTextDropped", fields });
+  }
+
   #step({ state, effects }: Step<Channel, ChannelEffect>): void {
     this.#channel = state;
     for (const effect of effects) {
       if (effect.kind === "sendPacket") this.#ports.send(effect.packet);
       if (effect.kind === "deliverText") this.#ports.deliver(effect.text);
+      if (effect.kind !== "dropText") continue;
+      this.reportDropped(effect.reason);
+      this.#ports.onTextLost?.();
     }
     // A deadline only moves forward, and a timer that is early finds nothing to do.
     const dueAt = this.#timer === undefined ? nextDeadline(state) : null;

@@ -51,7 +51,8 @@ export class SiteKeeper {
     const { signal } = ended;
     process.once("exit", () => ended.abort());
     this.#ports = ports;
-    this.channel = new SideChannel("sites", { send, deliver: (text) => this.#comparer.take(text) });
+    const deliver = (text: string): void => this.#comparer.take(text);
+    this.channel = new SideChannel("sites", { send, log: ports.log, deliver });
     this.#comparer = new SiteComparer({
       ...{ stateFolder, onCompared },
       program: [process.execPath, join(programFolder, "lb-site.cjs")],
@@ -61,6 +62,7 @@ export class SiteKeeper {
       isDeploying: () => existsSync(join(stateFolder, REVISIONS_FOLDER, OPEN_DEPLOYMENT)),
       isBusy: () => isWorkUnderWay(state()),
       send: (text) => this.channel.send(text),
+      onDropped: (problem) => this.channel.reportDropped(problem),
       listServing: () => listServing(state()),
       wallMs: () => Date.now(),
     });

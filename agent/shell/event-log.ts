@@ -306,6 +306,7 @@ export type ShellEventName =
   | "notifyFailed"
   | "operationAbandoned"
   | "orderRefused"
+  | "peerTextDropped"
   | "probeFailed"
   | "recordingFailed"
   | "rehearsalFailed"

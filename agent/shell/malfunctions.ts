@@ -54,6 +54,7 @@ const EVENTS: Readonly<Record<ShellEventName, Reported | null>> = {
   notifyFailed: { what: "systemd could not be notified" },
   operationAbandoned: null, // The operation fails.
   orderRefused: null, // The operation fails.
+  peerTextDropped: { what: "a malformed message of the other node was dropped" },
   probeFailed: { what: "the service watch could not count or probe", isRetried: true },
   recordingFailed: { what: "the recording for replays lost steps", folder: "logFolder" },
   rehearsalFailed: { what: "the dry run of a takeover failed" },

@@ -6,12 +6,27 @@ import type {
   FromDeployer,
   ToDeployer,
 } from "../../agent/core/deployment/index.ts";
-import type { ApiReply, ApiRequest } from "../../agent/core/model/index.ts";
+import {
+  type ApiReply,
+  type ApiRequest,
+  fitsShape,
+  NUMBER,
+  nullable,
+  object,
+  optional,
+  TEXT,
+} from "../../agent/core/model/index.ts";
+import { asObject, parseJson } from "../../base/index.ts";
+import { STOP } from "../../migrations/index.ts";
+import { asChecked, type CallChecks } from "../call-checks.ts";
 import { Stopped } from "../files/stopped.ts";
 
 /** Texts to the peer are cut into pieces that the channel takes. */
 const PIECE_CHARACTERS = 500_000;
 const [MORE, LAST] = ["+", "."];
+
+/** The agent's own texts pose as answers, and have no `stop`. */
+const ANSWER = object({ id: NUMBER, json: TEXT, stop: optional(nullable(STOP)) });
 
 type PeerLine<Call> =
   | { readonly id: number; readonly call: Call }
@@ -29,7 +44,9 @@ export interface LinkListener<Call> {
 export class AgentLink<Call> {
   /** Messages that have come from the agent. */
   seen = 0;
+  readonly #node: string;
   readonly #peer: string;
+  readonly #checks: CallChecks;
   readonly #replies = new Map<number, (reply: ApiReply | DeployedServer | null) => void>();
   readonly #calls = new Map<number, (json: string, stop: DeployStop | null) => void>();
   /** Answers that were meant for an earlier process do not match. */
@@ -38,8 +55,10 @@ export class AgentLink<Call> {
   #pieces = "";
   #probing = 0;
 
-  constructor(peer: string) {
+  constructor({ node, peer }: Readonly<Record<"node" | "peer", string>>, checks: CallChecks) {
+    this.#node = node;
     this.#peer = peer;
+    this.#checks = checks;
   }
 
   listen(listener: LinkListener<Call>): void {
@@ -89,9 +108,14 @@ export class AgentLink<Call> {
   call<Value>(call: Call): Promise<Value> {
     const id = this.#nextId++;
     return new Promise((resolve, reject) => {
-      this.#calls.set(id, (json, stop) =>
-        stop === null ? resolve(JSON.parse(json)) : reject(new Stopped(stop.code, "", stop)),
-      );
+      this.#calls.set(id, (json, stop) => {
+        if (stop !== null) return reject(new Stopped(stop.code, "", stop));
+        const value = parseJson(json);
+        const problem = this.#checks.explainAnswer(call, value);
+        if (problem === null) return resolve(asChecked(value));
+        this.tell({ kind: "dropped", problem });
+        reject(new Stopped("failed", problem, { node: this.#peer }));
+      });
       if (this.#hasPeer) this.#send({ id, call });
       else this.#fail(id);
     });
@@ -122,14 +146,22 @@ export class AgentLink<Call> {
   #takePiece(piece: string, { onCall }: LinkListener<Call>): void {
     this.#pieces += piece.slice(1);
     if (piece.startsWith(MORE)) return;
-    const line: PeerLine<Call> = JSON.parse(this.#pieces);
-    const { id } = line;
+    const line = parseJson(this.#pieces);
     this.#pieces = "";
-    if ("json" in line) take(this.#calls, id)?.(line.json, line.stop);
-    else
-      void onCall(line.call).then(({ value = null, stop }) =>
-        this.#send({ id, json: JSON.stringify(value), stop }),
-      );
+    const { id, call } = asObject(line);
+    if (fitsShape(ANSWER, line)) take(this.#calls, line.id)?.(line.json, line.stop ?? null);
+    else if (typeof id === "number" && call !== undefined) this.#takeCall(id, call, onCall);
+    else this.tell({ kind: "dropped", problem: "a text that is no call and no answer" });
+  }
+
+  #takeCall(id: number, call: unknown, onCall: LinkListener<Call>["onCall"]): void {
+    const answer = (stop: DeployStop | null, value: unknown = null): void =>
+      this.#send({ id, json: JSON.stringify(value), stop });
+    const refusal = this.#checks.refuseCall(call);
+    if (refusal === null)
+      void onCall(asChecked(call)).then(({ value, stop }) => answer(stop, value));
+    else answer({ code: "failed", node: this.#node, subject: refusal.problem });
+    if (refusal?.isMalformed) this.tell({ kind: "dropped", problem: refusal.problem });
   }
 }
 

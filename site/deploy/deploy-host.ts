@@ -161,7 +161,8 @@ export interface Plan {
   readonly untouched?: readonly string[];
 }
 
-interface Requests {
+/** The members of each request, and its answer. */
+export interface Requests {
   readonly list: [{ readonly resource: string }, RevisionList & Pick<HostHistory, "marks">];
   /** The digest of its `StoredCommon`. */
   readonly common: [{ readonly resource: string }, string];

@@ -23,6 +23,7 @@ import { withinMs } from "../../agent/shell/clock.ts";
 import { CertificateService } from "../certificates/serve-certificates.ts";
 import { Stopped, toStop } from "../files/stopped.ts";
 import { AgentLink } from "./agent-link.ts";
+import { DEPLOY_CALL_CHECKS } from "./call-shapes.ts";
 import { compareSites, hasStaticSites } from "./compare-sites.ts";
 import {
   ask,
@@ -60,7 +61,7 @@ interface Client {
 
 /** Serves until the agent ends this process. */
 export function serveDeployments(given: Omit<Host, "link" | "openServer" | "testStaged">): void {
-  const link = new AgentLink<PeerCall>(given.peer);
+  const link = new AgentLink<PeerCall>(given, DEPLOY_CALL_CHECKS);
   const problem = findNewerWork(given.store);
   if (problem === null) new DeploymentDriver({ ...given, openServer, testStaged, link }).begin();
   else refuseDeployments(link, { code: "failed", node: given.node, subject: problem });

@@ -22,6 +22,7 @@ function openComparer() {
     isDeploying: () => false,
     isBusy: () => false,
     send: () => true,
+    onDropped: assert.fail,
     wallMs: () => 0,
     onCompared: (reports) => {
       reasons.push(...reports.flatMap(({ uncompared }) => uncompared.map(({ reason }) => reason)));

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { withinMs } from "../../agent/shell/clock.ts";
 import type { SiteReport } from "../../base/index.ts";
 import { ComparedSite, type SitePorts } from "./compared-site.ts";
-import { type Occasion, PeerCalls, type SiteCall } from "./peer-calls.ts";
+import { type CallPorts, type Occasion, PeerCalls, type SiteCall } from "./peer-calls.ts";
 
 /** Time between two comparisons: a bit less than two routine inspections, which start them. */
 const INTERVAL_MS = 55_000;
@@ -12,12 +12,11 @@ const AMISS_INTERVAL_MS = 25_000;
 /** An operator's request has to be answered within 35 s. */
 const PATIENCE_MS = 25_000;
 
-export interface ComparerPorts extends Omit<SitePorts, "calls"> {
+export interface ComparerPorts extends Omit<SitePorts, "calls">, CallPorts {
   /** The servers whose files both hosts compare. */
   readonly listServers: () => readonly string[];
   /** True while operations run: a failover gets the host to itself. */
   readonly isBusy: () => boolean;
-  readonly send: (text: string) => boolean;
   readonly onCompared: (reports: readonly SiteReport[]) => void;
 }
 
@@ -46,7 +45,7 @@ export class SiteComparer {
 
   constructor(ports: ComparerPorts) {
     this.#ports = ports;
-    this.#calls = new PeerCalls(ports.send, (call) => this.#serve(call));
+    this.#calls = new PeerCalls(ports, (call) => this.#serve(call));
   }
 
   /** Takes a text from the peer. */

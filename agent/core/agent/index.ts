@@ -20,6 +20,7 @@ export {
   type ConnectionsEffect,
   type ConnectionsEvent,
   connectionsDeadline,
+  hasMalformedChange,
   NO_CONNECTIONS,
   stepConnections,
 } from "./keepers/step-connections.ts";

@@ -288,6 +288,8 @@ export type FromDeployer =
     }
   /** The number of batches of requests that are under way to this host's servers. */
   | { readonly kind: "probing"; readonly count: number }
+  /** A text of the peer was malformed, and has been dropped. */
+  | { readonly kind: "dropped"; readonly problem: string }
   | { readonly kind: "filesWhole" }
   | { readonly kind: "idle"; readonly seen: number };
 

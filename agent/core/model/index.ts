@@ -133,6 +133,9 @@ export {
 export {
   COUNT,
   choice,
+  either,
+  explainMisfit,
+  FIGURE,
   FLAG,
   type Form,
   fitsShape,

@@ -1,6 +1,6 @@
 /** Checks a text of the peer against the shapes of the messages. */
 import { asObject, parseJson } from "../../../base/index.ts";
-import { fitsShape, type Kind } from "../model/index.ts";
+import { explainMisfit, fitsShape, type Kind } from "../model/index.ts";
 import { unpackBatch } from "./batch.ts";
 import { MESSAGE_SHAPES } from "./message-shapes.ts";
 import type { PeerMessage } from "./messages.ts";
@@ -28,8 +28,7 @@ export function parseMessages(text: string): readonly ParsedMessage[] {
 }
 
 function checkMessage(value: unknown): readonly ParsedMessage[] {
-  const members = asObject(value);
-  const { kind, requestId } = members;
+  const { kind, requestId } = asObject(value);
   if (typeof kind !== "string")
     return [{ kind: "malformed", problem: "a text that is no message" }];
   const shape = SHAPES.get(kind);
@@ -37,11 +36,7 @@ function checkMessage(value: unknown): readonly ParsedMessage[] {
   if (fitsShape(shape, value)) {
     return value.kind === "batch" ? unpackBatch(value.rows).flatMap(checkMessage) : [value];
   }
-  const wrong = Object.entries(shape.members).find(([name, member]) => {
-    const isLeftOut = member.isOptional === true && members[name] === undefined;
-    return !isLeftOut && !fitsShape(member, members[name]);
-  });
-  const problem = `message "${kind}" without a valid member "${wrong?.[0]}"`;
+  const problem = explainMisfit(`message "${kind}"`, shape, value) ?? "";
   const isAwaited = kind === "forward" && typeof requestId === "number";
   return [{ kind: "malformed", problem, ...(isAwaited && { requestId }) }];
 }

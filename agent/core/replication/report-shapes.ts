@@ -3,6 +3,7 @@ import type { MechanismResult, Obstacle } from "../../../base/index.ts";
 import {
   type ComparedFact,
   choice,
+  FIGURE,
   FLAG,
   type HostFacts,
   type Impact,
@@ -28,9 +29,6 @@ export function word<Word extends string>(): Shape<Word> {
 }
 
 export const TEXTS = list(TEXT);
-
-/** A measured or computed figure. JSON writes one that is not finite as null, which counts as 0. */
-const FIGURE: Shape<number> = { form: "nullable", of: NUMBER };
 
 const OBSTACLE = object({
   severity: choice(["blocks", "warns"]),

@@ -3,6 +3,7 @@
  * process. The agent between them is a mock, and so is the process of nginx. Of `init` and `join`
  * only the parts run that touch the files of the site.
  */
+import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import timers from "node:timers/promises";
@@ -190,6 +191,8 @@ export class Product {
   }
 
   #receive(message: FromDeployer): void {
+    // A plain throw could end as the failure of a step, which many seeds expect.
+    if (message.kind === "dropped") process.nextTick(() => assert.fail(message.problem));
     if (this.#isRunning && message.kind !== "idle") this.#host.onMessage();
     if (!this.#isRunning) return;
     if (message.kind === "idle") this.#isIdle = true;

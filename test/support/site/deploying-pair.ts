@@ -2,6 +2,7 @@
  * Two hosts that deploy to each other, in one process. Plan, steps, writer, records and comparison
  * are real. The agent and the server are mocks: no server runs, and its test fails on request.
  */
+import assert from "node:assert/strict";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import {
@@ -15,6 +16,7 @@ import {
   type StepNote,
   stepDeployment,
 } from "../../../agent/core/deployment/index.ts";
+import { DEPLOY_CALL_CHECKS } from "../../../site/deploy/call-shapes.ts";
 import {
   ask,
   fetchObjects,
@@ -229,8 +231,12 @@ export class DeployingPair extends SitePair {
     const call = (request: object) => {
       const answer = calls.then(async () => {
         await nextTurn();
-        const work = () => ask(this.#deployers[peer], peer, JSON.parse(JSON.stringify(request)));
-        return JSON.parse(JSON.stringify(await this.#during(peer, work)));
+        const sent = JSON.parse(JSON.stringify(request));
+        expectNone(DEPLOY_CALL_CHECKS.refuseCall(sent)?.problem ?? null);
+        const work = () => ask(this.#deployers[peer], peer, sent);
+        const value = JSON.parse(JSON.stringify(await this.#during(peer, work)));
+        expectNone(DEPLOY_CALL_CHECKS.explainAnswer(sent, value));
+        return value;
       });
       calls = answer.catch(() => null); // The caller gets the failure.
       return answer;
@@ -250,6 +256,11 @@ export class DeployingPair extends SitePair {
       },
     };
   }
+}
+
+/** A plain throw would end as the failure of a step, which many tests expect. */
+function expectNone(problem: string | null): void {
+  if (problem !== null) process.nextTick(() => assert.fail(problem));
 }
 
 export function otherOf(node: Node): Node {

@@ -8,6 +8,7 @@ import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { adviseCopies, compareHosts } from "../../../agent/core/inspection/index.ts";
 import { ComparedSite, type Occasion } from "../../../site/drift/index.ts";
+import { type CallPorts, PeerCalls } from "../../../site/drift/peer-calls.ts";
 import type { ScanInput } from "../../../site/drift/scan-site.ts";
 import { runJob } from "../../../site/drift/site-jobs.ts";
 import { type Files, SiteFolder } from "./site-folder.ts";
@@ -139,13 +140,28 @@ export class SitePair {
       return JSON.stringify(runJob(job, this.wallMs));
     };
     const peer = (): ComparedSite => this.#hosts[host === "ip1" ? "ip2" : "ip1"];
+    const portsTo = (other: () => PeerCalls): CallPorts => ({
+      send: (text) => {
+        other().take(text);
+        return true;
+      },
+      onDropped: assert.fail,
+    });
+    const caller: PeerCalls = new PeerCalls(
+      portsTo(() => callee),
+      () => assert.fail("no call"),
+    );
+    const callee = new PeerCalls(
+      portsTo(() => caller),
+      (call) => peer().serve(call),
+    );
     return new ComparedSite("web", {
       stateFolder: this.stateFolder(host),
       program: ["lb-site"],
       isDeploying: () => this.isDeploying,
       listServing: () => [host === this.active ? "here" : "there"],
       wallMs: () => this.wallMs,
-      calls: { call: async (call) => JSON.parse(JSON.stringify(await peer().serve(call))) },
+      calls: caller,
       describe: async () => ({
         ...{ source: this.site.source({ www: "root" }), mounts: [], hostNames: ["ip1", "ip2"] },
         ...this.input(host),

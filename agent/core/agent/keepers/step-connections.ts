@@ -37,6 +37,7 @@ const LIST_GAP_MS = 900;
 const LIST_GAP_TIMES = 30;
 const LIST_GAP_MAX_MS = 10_000;
 const CHANGES_OF_TEXT = 4096;
+const CHANGE_LINES = /^([+-])(\S{13,37}) (\S{13,37})$/gm;
 /** A second round makes up for lost packets, and for a handover that still passed them on. */
 const RESET_AGAIN_MS = 2500;
 
@@ -149,6 +150,11 @@ export function stepConnections(
 /** The time at which a `turn` is due; null: the agent's own turns are enough. */
 export function connectionsDeadline({ followAt, reset }: Connections): Instant | null {
   return earliest([followAt, reset.againAt]);
+}
+
+/** True if `peerTold` skips a change. Lines with another sign may be those of a newer peer. */
+export function hasMalformedChange(text: string): boolean {
+  return /^[+-]/m.test(text.replace(CHANGE_LINES, ""));
 }
 
 function only(state: Connections, ...effects: readonly ConnectionsEffect[]): ConnectionsStep {
@@ -286,7 +292,7 @@ function tellPeer(
 /** Adds the connections of a text that have the sign `adding`, and removes the others. */
 function withChanges(keys: Keys, text: string, adding: "+" | "-", sizeMax: number): Keys {
   const next = new Set(keys);
-  for (const [, sign, local, remote] of text.matchAll(/^([+-])(\S{13,37}) (\S{13,37})$/gm)) {
+  for (const [, sign, local, remote] of text.matchAll(CHANGE_LINES)) {
     // A new string: a part of the text would keep all of it in memory.
     const key = [local, remote].join(" ");
     if (sign !== adding) next.delete(key);

@@ -1,5 +1,5 @@
 /** The shapes of a configuration's members, and the check of a value against them. */
-import { quote } from "../../../../base/index.ts";
+import { asObject, quote } from "../../../../base/index.ts";
 import type { Problem } from "../names.ts";
 
 // Descriptions of values. Each part of the configuration is described once, by a shape: its type,
@@ -83,6 +83,8 @@ export const INTEGER: Shape<number> = { form: "integer" };
 export const COUNT: Shape<number> = { form: "count" };
 /** A number that may have a fraction. */
 export const NUMBER: Shape<number> = { form: "number" };
+/** A measured or computed figure. JSON writes one that is not finite as null, which counts as 0. */
+export const FIGURE: Shape<number> = { form: "nullable", of: NUMBER };
 /** Names and texts. */
 export const VALUES: Shape<NameValues> = { form: "values" };
 /** A score, or the name of the node attribute that holds it. */
@@ -146,6 +148,14 @@ export function oneOf<Kinds extends readonly OfKind[]>(
   return { form: "union", kinds: Object.fromEntries(kinds.map((each) => [each.kind, each])) };
 }
 
+/** One of two objects without a kind. Only `fitsShape` can tell them apart. */
+export function either<A, B>(
+  first: Shape<A> & ObjectForm,
+  second: Shape<B> & ObjectForm,
+): Shape<A | B> {
+  return { form: "union", kinds: { first, second } };
+}
+
 // Checks of values that come from outside, by their shapes.
 
 /** Maximum number of problems reported for one document; one mistake often causes many. */
@@ -196,6 +206,16 @@ function fitsMembers({ kind, members }: ObjectForm, value: Readonly<Record<strin
     if (!fitsShape(member, found)) return false;
   }
   return true;
+}
+
+/** Says why `what` does not fit its shape, and quotes no value; null: it fits. */
+export function explainMisfit(what: string, shape: Shape, value: unknown): string | null {
+  if (fitsShape<unknown>(shape, value)) return null;
+  const found = asObject(value);
+  const wrong = Object.entries(shape.form === "object" ? shape.members : {}).find(
+    ([name, member]) => !fitsShape(object({ [name]: member }), found),
+  );
+  return wrong ? `${what} without a valid member "${wrong[0]}"` : `${what} in a wrong form`;
 }
 
 /** The first mistakes in a value, with their paths below `path`. */
