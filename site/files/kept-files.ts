@@ -67,6 +67,8 @@ export function indexKept(
   folders: readonly FileEntry[] = [],
 ): void {
   if (copies.length === 0) return;
+  // This refuses an index of a newer format.
+  readKeptIndex(folder);
   const places = copies.map(({ copy }) => folder + copy);
   flush([...places, ...new Set(places.map((place) => dirname(place)))]);
   const lines = [...folders.map((one) => ({ ...one, copy: "" })), ...copies].map(

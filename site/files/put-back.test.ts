@@ -3,7 +3,7 @@ import { appendFileSync, chmodSync, readFileSync, readlinkSync, statSync } from 
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { DeployingPair } from "../../test/support/site/deploying-pair.ts";
-import { KEPT_INDEX } from "./kept-files.ts";
+import { indexKept, KEPT_INDEX, readKeptIndex } from "./kept-files.ts";
 import { listDue, listKept, putBack } from "./put-back.ts";
 
 suite("putting kept copies back", () => {
@@ -41,6 +41,15 @@ suite("putting kept copies back", () => {
     assert.throws(() => read("conf/private/key"), /ENOENT/);
     bringBack(pair.store("ip2").keptFolder("back", 1));
     assert.equal(read("conf/a"), "new");
+  });
+
+  test("nothing is added to an index of a newer format", () => {
+    const index = join(kept, KEPT_INDEX);
+    const copies = readKeptIndex(kept).filter(({ copy }) => copy !== "");
+    appendFileSync(index, '\n{"format":9}');
+    const before = readFileSync(index, "utf8");
+    assert.throws(() => indexKept(kept, copies), /format 9/);
+    assert.equal(readFileSync(index, "utf8"), before);
   });
 
   test("a line that a crash has cut off costs no other copy", () => {
