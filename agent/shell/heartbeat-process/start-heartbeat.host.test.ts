@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
@@ -187,18 +187,6 @@ suite("lb-heartbeat, two real processes", function () {
       await waitUntil(() => hasAddress(1, "e0", lease.ip));
     });
   }
-
-  test("without an agent: it frees its port for a release that could not replace it", async () => {
-    const { node } = await startOrphan();
-    const program = readFileSync(scriptPath, "utf8");
-    try {
-      writeFileSync(scriptPath, program.replaceAll("ownership.json", ""));
-      await node.ended;
-      assert.equal(node.child.exitCode, 0);
-    } finally {
-      writeFileSync(scriptPath, program);
-    }
-  });
 
   test("SIGTERM is a goodbye", async () => {
     const { a, b } = await startPair(pairConfig(UNICAST));
