@@ -68,6 +68,15 @@ suite("-f FILE", () => {
       },
     ));
 
+  test("writes out the default of an unset property, which an import would otherwise keep", () =>
+    withFile(
+      ["-f FILE property set service-watch=off", "-f FILE property unset service-watch"],
+      (_, text) => {
+        assert.match(text, /name="service-watch" value="move"/);
+        assert.doesNotMatch(text, /drain-timeout/);
+      },
+    ));
+
   test("prints what the command would print for the cluster", () =>
     withFile(["-f FILE resource delete web"], ({ exitCode, out }) => {
       assert.deepEqual([exitCode, out], [0, "Deleting resource: web"]);

@@ -1,7 +1,12 @@
 /** Stand-ins for the agent: one that changes a file, and one that asks first. */
 import { statSync } from "node:fs";
 import { editCib, parseDuration } from "../../../agent/core/configuration/index.ts";
-import type { Cib, ClusterStatus } from "../../../agent/core/model/index.ts";
+import {
+  type Cib,
+  type ClusterStatus,
+  fillChanges,
+  WRITTEN_DEFAULTS,
+} from "../../../agent/core/model/index.ts";
 import { visibleLine } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { refused, refusedBy } from "../../ctl-error.ts";
@@ -52,7 +57,10 @@ export function fileAgent(agent: AgentClient, file: string, terminal: Terminal):
     getCib: read,
     apply: async (changes, how = {}) => {
       const base = { kind: "replaceConfiguration", cib: await read() } as const;
-      const changed = await agent.apply([base, ...changes], { ...how, isDryRun: true });
+      // An import keeps the cluster's value of a property that the file lacks, so an unset one
+      // is written out.
+      const written = fillChanges(changes, WRITTEN_DEFAULTS, base.cib.propertySets);
+      const changed = await agent.apply([base, ...written], { ...how, isDryRun: true });
       if (how.isDryRun !== true && changed.input !== null) await writeCib(file, changed.input.cib);
       // The agent also notes how the file differs from the cluster, which the user did not ask for.
       const ofBase = editCib(await agent.getCib(), [base], []).notes;
