@@ -10,6 +10,7 @@ import { text } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { setup, suite, teardown, test } from "mocha";
 import { initialAgent } from "../../agent/core/agent/index.ts";
+import { firstCib } from "../../agent/core/configuration/index.ts";
 import { BackendKeeper } from "../../agent/node/backend-keeper.ts";
 import { DeploymentRelay } from "../../agent/node/deployment-relay.ts";
 import { PageKeeper } from "../../agent/node/page-keeper.ts";
@@ -20,8 +21,15 @@ import type { LogEvent } from "../../agent/shell/event-log.ts";
 import { RecordFile } from "../../agent/shell/heartbeat/index.ts";
 import { EventFiles } from "../../agent/shell/journal.ts";
 import { readUnmanagedMark } from "../../agent/shell/unmanaged-mark.ts";
-import { parseClusterFile } from "../../agent/wire/index.ts";
+import {
+  CIB_FILE,
+  generationName,
+  parseClusterFile,
+  readCibNotes,
+  sealCib,
+} from "../../agent/wire/index.ts";
 import { acceptGaps, withoutAccepted } from "../../ctl/commands/configuration/accepted-gaps.ts";
+import { findKept } from "../../ctl/commands/configuration/kept-configurations.ts";
 import { DrainStore } from "../../linux/drain-state/index.ts";
 import { openInitRecord } from "../../migrations/index.ts";
 import { changeDuties, changeRecord } from "../../site/certificates/record.ts";
@@ -189,6 +197,17 @@ suite("a newer format among the agent's records", () => {
     isRefused(said);
     assert.throws(
       () => acceptGaps(folder.top, gaps),
+      (error) => isRefused(error),
+    );
+  });
+
+  test("a generation of the configuration is named when its number is asked for", () => {
+    const stored = sealCib(firstCib(["a", "b"]), readCibNotes(""));
+    writeFileSync(folder.at(CIB_FILE), stored);
+    const newer = JSON.stringify({ ...JSON.parse(stored), formatVersion: 9 });
+    const isRefused = plant(folder.at(generationName(1)), Buffer.from(newer));
+    assert.throws(
+      () => findKept(folder.top, "7"),
       (error) => isRefused(error),
     );
   });

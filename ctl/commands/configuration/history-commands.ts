@@ -67,13 +67,13 @@ export const HISTORY_COMMANDS: readonly CommandSpec[] = [
 
 async function showHistory(call: Call, words: readonly string[]): Promise<void> {
   const word = optionalWord(words, "config history [NUMBER]");
-  const kept = readKept(call.paths.lib);
   if (word !== undefined) {
-    const { cib } = findKept(kept, word);
+    const { cib } = findKept(call.paths.lib, word);
     const facts = await readFacts(call);
     await call.showParameters(cib, (shown) => renderConfig(shown, facts));
     return;
   }
+  const kept = readKept(call.paths.lib);
   call.show(
     kept.map(({ number, cib: { lastChange }, command }) => {
       return { number, atWallMs: lastChange.atWallMs, by: lastChange.by, command };
@@ -93,10 +93,11 @@ async function showHistory(call: Call, words: readonly string[]): Promise<void> 
 
 async function showDifference(session: Session, words: readonly string[]): Promise<void> {
   expectWords(words, [0, 2], "config diff [NUMBER] [NUMBER]");
-  const kept = readKept(session.paths.lib);
+  const { lib } = session.paths;
   const [first, second = "live"] = words;
-  const before = first === undefined ? (kept[1] ?? kept[0]) : findKept(kept, first);
-  const after = findKept(kept, second);
+  const [inForce, previous = inForce] = readKept(lib);
+  const before = first === undefined ? previous : findKept(lib, first);
+  const after = findKept(lib, second);
   const named = ({ number, cib }: KeptConfiguration) => ({ name: `configuration ${number}`, cib });
   const text = await compareConfigurations([named(before), named(after)], await readFacts(session));
   session.terminal.out(
@@ -123,7 +124,7 @@ async function restore(call: Call, words: readonly string[]): Promise<void> {
     }
     return restoreBackup(call, word);
   }
-  const { cib, removed } = withoutOldDefaults(findKept(readKept(call.paths.lib), word).cib);
+  const { cib, removed } = withoutOldDefaults(findKept(call.paths.lib, word).cib);
   for (const { text } of removed) call.terminal.err(`Warning: ${text}`);
   await call.change([{ kind: "replaceConfiguration", cib }]);
 }

@@ -33,7 +33,7 @@ export function readKept(
   }
   // Configurations displaced by the other side of a split are listed by `config conflicts`.
   const before = new Map(
-    Array.from({ length: GENERATIONS_MAX }, (_, index) => generationName(index + 1))
+    listGenerations()
       .flatMap((name) => readOne(folder, name) ?? [])
       .filter(({ cib, number }) => {
         return number < inForce.number && descendsFrom(inForce.cib, stampOf(cib));
@@ -45,21 +45,32 @@ export function readKept(
 
 /** The configuration in force; null if its file is missing or damaged. Throws if it is newer. */
 export function findInForce(folder: string): KeptConfiguration | null {
-  const newer = refuseNewerRecord(join(folder, CIB_FILE), readKeptText(folder, CIB_FILE) ?? "");
-  if (newer !== null) throw refused(newer);
+  refuseNewer(folder, CIB_FILE);
   return readOne(folder, CIB_FILE);
 }
 
 /** The configuration that a person names by its number, or by `live`. */
-export function findKept(kept: ReturnType<typeof readKept>, word: string): KeptConfiguration {
+export function findKept(folder: string, word: string): KeptConfiguration {
+  const kept = readKept(folder);
   if (word === "live") return kept[0];
   const found = kept.find(({ number }) => String(number) === word);
   if (found !== undefined) return found;
+  // The number of a generation in a newer format is unknown, so it may be the one.
+  for (const name of listGenerations()) refuseNewer(folder, name);
   const last = kept.at(-1)?.number ?? 0;
   throw refused(
     `configuration '${word}': not kept on this host; expected a number from "lbctl config ` +
       `history", which has ${last} to ${kept[0].number}, or 'live'`,
   );
+}
+
+function listGenerations(): readonly string[] {
+  return Array.from({ length: GENERATIONS_MAX }, (_, index) => generationName(index + 1));
+}
+
+function refuseNewer(folder: string, name: string): void {
+  const newer = refuseNewerRecord(join(folder, name), readKeptText(folder, name) ?? "");
+  if (newer !== null) throw refused(newer);
 }
 
 function readOne(folder: string, name: string): KeptConfiguration | null {
