@@ -33,7 +33,12 @@ function cibWith(password: string): Cib {
   };
 }
 
-const AGENT = { getCib: async () => cibWith(PASSWORD) };
+const INPUT = { cib: cibWith(PASSWORD), nodes: [], histories: [], now: 0 };
+const DRY_RUN = {
+  ...{ cibVersion: "", notes: [], savedOn: [], decisions: [] },
+  input: { ...INPUT, isQuorate: true, hadQuorum: true, dc: "p1" },
+};
+const AGENT = { getCib: async () => INPUT.cib, apply: async () => DRY_RUN };
 
 /**
  * Runs what is given as a member of the group would, in name only: the modules that are still to be
@@ -55,6 +60,7 @@ suite("passwords in the configuration", () => {
   for (const line of [...lines, "simulate --output-format json", "simulate", "verify"]) {
     test(`lbctl ${line} hides them`, async () => {
       const { out, err } = await runWithAgent(line, AGENT);
+      assert.notEqual(out, "", err);
       assert.ok(!`${out}${err}`.includes("hunter2"), `${out}${err}`);
     });
   }
