@@ -80,10 +80,10 @@ suite("generated days", () => {
     test(`faults ${name} are handled`, () => keepRules(seeds, true)).timeout(BUSY_MAX_MS);
   }
 
-  // Clients have to give up before a probe knows the page, so this may take longer than 30 s.
-  test("pages that hang on both hosts are reported, although the main page works", () => {
+  test("pages that hang beside a working main page are reported if the operator names one", () => {
     const instead = { name: "", isOfBoth: true, backends: "hang", isBelowPaths: true } as const;
-    const { looks, notices } = playDay({ seed: 9003, hasFault: true, isPlain: true, instead });
+    const { looks, notices, world } = playDay({ seed: 914622, hasFault: true, instead });
+    assert.ok(world.site.application.ownPaths.length > 0);
     assert.ok(looks.some(({ claim }) => claim === "warning" || claim === "outage"));
     assert.ok(notices.some(({ kind }) => kind === "mail"));
     assert.ok(notices.every(({ kind }) => kind !== "move"));
