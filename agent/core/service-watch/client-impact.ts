@@ -118,6 +118,8 @@ function measureErrors(traffic: Traffic, failed: FailedProbe): "most" | "some" |
   const { probe, hasWorked, isOfSize } = failed;
   const total = find(traffic.watched, probe.subject.resource, null);
   if (total === undefined || (mayBeLoad(failed) && judge(total) === "served")) return null;
+  // A probe that has just passed explains no new errors, and a few in a row may be chance.
+  if (failed.failures === 0 && !failed.wasMet) return null;
   const { watched } = traffic;
   const failing = watched
     .filter((one) => one.resource === total.resource && one.part !== null && fails(one, failed))
@@ -175,6 +177,9 @@ function measureNetwork(traffic: Traffic, failed: FailedProbe): Impact {
   );
   if (isGateway && outcome === "noAnswer" && isDropping) return "none";
   // Any answer, and any completed connection, has come through the network.
+  const harmlessAt = failed.sinceAt + HARMLESS.gatewayAfterMs;
+  if (isGateway && traffic.ports.some(({ servedAt }) => (servedAt ?? 0) > harmlessAt))
+    return "none";
   const totals = isGateway ? traffic.watched : listTotals(traffic);
   return totals.some((one) => one.part === null && succeeds(one, failed)) ? "none" : "unknown";
 }
