@@ -81,6 +81,8 @@ suite("seeds", () => {
     [10049, "both hosts lose their route while clients fail"],
     [10036, "an outage lasts into the night, and the address moves for another fault"],
     [10064, "a move helps some clients in a peak that turns most away"],
+    [930006, "the standby's workers hang while the active host drops its clients"],
+    [930039, "errors follow the address, and the first clients of the new host are lucky"],
   ] as const) {
     test(`seed ${seed} keeps every rule: ${what}`, () =>
       keepsRules({ seed, tokenTimeoutMs: null, focus: "serves-badly" })).timeout(BUSY_MAX_MS);

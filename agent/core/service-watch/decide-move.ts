@@ -16,7 +16,14 @@ import {
   type ServiceCause,
   subjectKey,
 } from "../model/index.ts";
-import { type Fault, isCountOfClients, listAll, listFaults, type View } from "./compare-hosts.ts";
+import {
+  type Fault,
+  isCountOfClients,
+  listAll,
+  listFaults,
+  pagesOf,
+  type View,
+} from "./compare-hosts.ts";
 import { isOfMost } from "./failing-parts.ts";
 import { haveClientsCome, isOnlySilent, isUnreached } from "./silent-host.ts";
 import { levelOf, listReasonsToLeave } from "./table-inputs.ts";
@@ -127,7 +134,9 @@ function judgeMove(
   const isMet = hasFollowed && departure.wasMet === true;
   const probed = other.view.probeStates.get(keyOf(cause));
   // Clients may be lucky for a moment. While the same probe fails here, the trial goes on.
-  const isInDoubt = !isOver && (hasFollowed || probed?.certainty === "failing");
+  const hasFailed =
+    probed?.certainty === "failing" || pagesOf(other.view)[keyOf(cause)] === "fails";
+  const isInDoubt = !isOver && (hasFollowed || hasFailed);
   if (change === "better" && !isInDoubt && !isMet) return { ...departure, result: "better" };
   const isFailing = other.view.clients?.counts.some(({ state }) => state === "failing") === true;
   const futile = [...departure.futile, keyOf(cause)];
@@ -165,7 +174,8 @@ function traceCause(cause: ServiceCause, left: WatchedHost, other: WatchedHost) 
   const isCause = ({ probeState }: Fault): boolean => keyOf(probeState) === keyOf(cause);
   const leftFaults = listFaults(left.view, other.view);
   const again = listFaults(other.view, left.view).filter(isCause);
-  const hasStayed = leftFaults.some(isCause);
+  // Without clients, the old host takes a while to confirm that a page works again.
+  const hasStayed = leftFaults.some(isCause) && pagesOf(left.view)[keyOf(cause)] !== "works";
   // Errors that have followed the address are no news to the new host, which had them at once.
   const explainsOutage = hasOutage(other.view) && !hasStayed && cause.subject.kind === "page";
   const isMetAgain = again.some((fault) => explainsOutage || levelOf(fault) !== "degraded");

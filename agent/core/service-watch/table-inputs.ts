@@ -20,6 +20,7 @@ import {
   listFaults,
   listWorkingPages,
   OWN_KINDS,
+  pagesOf,
   type View,
 } from "./compare-hosts.ts";
 import { type CauseInput, type ClientInput, type Decision, decide } from "./decision-table.ts";
@@ -126,6 +127,9 @@ function hasStandbyPassed(fault: ProbeState, own: View, other: View): boolean {
   const telling = isOfNetwork(fault) ? there : [...there, ...ways];
   if (telling.some(({ certainty }) => certainty === "failing")) return false;
   if (mayLosePackets(fault, other)) return false;
+  // A page that works here is not requested in a series, so its twin's fault is not yet proven.
+  const worksHere = (one: ProbeState): boolean => pagesOf(own)[subjectKey(one.subject)] === "works";
+  if (there.some((one) => gradeOf(one) === 2 && worksHere(one))) return false;
   // A gateway that only ignores this host's probes is better than the standby's lost route.
   const hasNoRoute = (one: ProbeState): boolean => one.outcome === "noRoute" && one.wasBetter;
   if (there.some(hasNoRoute) && !listAll(own).some(hasNoRoute)) return false;
