@@ -76,7 +76,10 @@ export async function playLane(
     let hasFailed = false;
     for (const row of rows) {
       STEPS.note(`row: ${server} ${row.name}`);
+      const paths = row.paths?.[server];
+      if (paths) await must(pair.first, `lbctl property set service-watch-paths='${paths}'`);
       if (!judge(await playRow(stage, row, row === first ? endOld : null))) hasFailed = true;
+      if (paths) await must(pair.first, "lbctl property unset service-watch-paths");
     }
     return hasFailed
       ? (/^evidence: .*/m.exec(keepEvidence(pair.lab.collectEvidence()))?.[0] ?? "")

@@ -23,6 +23,8 @@ export interface Row {
   readonly gapMs: number;
   /** The time within which the pair has to tell. */
   readonly withinMs: number;
+  /** `service-watch-paths`, for a fault that the watch sees in time only at an operator's path. */
+  readonly paths?: Partial<Record<ServerName, string>>;
   /** Begins the fault on both hosts, and returns the function that ends it. */
   readonly strike: (scene: Scene) => Promise<() => Promise<unknown>>;
 }
@@ -35,6 +37,7 @@ export interface Lane {
 
 const BUSY = { gapMs: 200, withinMs: 30_000 } as const;
 const QUIET = { gapMs: 5000, withinMs: 60_000 } as const;
+const TENANT_PATHS = TENANTS.map((tenant) => `/${tenant}/api`).join(" ");
 const MOODS = ["refuse", "500", "hang"] as const;
 
 function backends(tenants: readonly Tenant[], mood: BackendMood): Row["strike"] {
@@ -70,11 +73,18 @@ const OF_ALL: readonly Row[] = [
 
 const OF_FEW: readonly Row[] = [
   { name: "quiet-port-never-opened", ...QUIET, ...NEVER_OPENED },
-  { name: "quiet-hang", expects: "outage", ...QUIET, strike: backends(TENANTS, "hang") },
+  {
+    ...{ name: "quiet-hang", expects: "outage", ...QUIET, strike: backends(TENANTS, "hang") },
+    // httpd logs nothing of a request that waits.
+    paths: { apache: TENANT_PATHS },
+  },
   { name: "quiet-port-closed", expects: "outage", ...QUIET, strike: closePort },
   ...MOODS.map((mood): Row => {
     const strike = backends([SICK_TENANT], mood);
-    return { name: `tenant-${mood}`, expects: "tenant", ...BUSY, strike };
+    // One prefix that hangs on both hosts looks like a long poll.
+    const paths = { apache: TENANT_PATHS, nginx: TENANT_PATHS, haproxy: TENANT_PATHS };
+    const row = { name: `tenant-${mood}`, expects: "tenant", ...BUSY, strike } as const;
+    return mood === "hang" ? { ...row, paths } : row;
   }),
 ];
 
