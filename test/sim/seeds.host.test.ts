@@ -51,6 +51,9 @@ suite("seeds", () => {
     for (const seed of SPARSE_SEEDS) await keepsRules({ seed, tokenTimeoutMs: null, focus: null });
   }).timeout(BUSY_MAX_MS);
 
+  test("a stop that waits for a long drain follows its end, after both agents have restarted", () =>
+    keepsRules({ seed: 815_496, tokenTimeoutMs: null, focus: null })).timeout(BUSY_MAX_MS);
+
   test("errors that are there from the first moment after a move get a warning", () =>
     keepsRules({ seed: 20_033, tokenTimeoutMs: null, focus: "serves-badly" })).timeout(BUSY_MAX_MS);
 
