@@ -54,6 +54,9 @@ suite("seeds", () => {
   test("a stop that waits for a long drain follows its end, after both agents have restarted", () =>
     keepsRules({ seed: 815_496, tokenTimeoutMs: null, focus: null })).timeout(BUSY_MAX_MS);
 
+  test("a standby that was deaf claims nothing when etcd is the first to answer again", () =>
+    keepsRules({ seed: 169, tokenTimeoutMs: null, focus: null })).timeout(BUSY_MAX_MS);
+
   test("errors that are there from the first moment after a move get a warning", () =>
     keepsRules({ seed: 20_033, tokenTimeoutMs: null, focus: "serves-badly" })).timeout(BUSY_MAX_MS);
 

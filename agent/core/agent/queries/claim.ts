@@ -76,7 +76,9 @@ function isTakeoverBarred(state: AgentState, now: Instant): boolean {
   if (awaitsFencing(state, now)) return isPeerUnseen(state);
   if (isFencingOffAlone(state)) return true;
   const witness = witnessInForce(state);
-  return witness?.keepsRecords === true && witness.trouble !== null;
+  // When a cut heals, etcd may answer before any probe does.
+  const isCutOff = state.arbitration.reach === "nobody";
+  return witness?.keepsRecords === true && (witness.trouble !== null || isCutOff);
 }
 
 /**
