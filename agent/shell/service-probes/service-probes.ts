@@ -288,9 +288,11 @@ export class RunningProbes implements ServiceProbes {
     const service = this.#ports.service();
     if (service === this.#service) return;
     // The peer's traffic changes these lists, and says nothing about the files.
-    const listsOf = (one: WatchedService | null): string =>
-      JSON.stringify([one?.peerBodies, one?.peerPrompt, one?.peerPassing, one?.peerTroubledPages]);
-    if (listsOf(service) === listsOf(this.#service)) this.#filesDueAtMs = 0;
+    const lists = { peerBodies: 0, peerPrompt: 0, peerPassing: 0, peerTroubledPages: 0 };
+    const [before, after] = [this.#service, service].map((one) =>
+      JSON.stringify({ ...one, ...lists }),
+    );
+    if (before !== after) this.#filesDueAtMs = 0;
     this.#service = service;
     // A new server of the same name must not be probed by the files of the old one.
     const isWatched = ({ resource }: KnownServer) =>

@@ -66,7 +66,11 @@ suite("pair: static files hide no failing application", function () {
     await untilStatus(pair.first, "no watch", ({ watched }) => !watched?.length);
     await must(pair.first, "lbctl property set service-watch=move");
     await untilQuiet(pair);
-    await untilStatus(pair.first, "served", (one) => (one.clients?.good ?? 0) > 0 && isReady(one));
+    await untilStatus(
+      pair.first,
+      "served",
+      (one) => one.clients?.level === "served" && isReady(one),
+    );
     await untilPages(16);
     return (await holds(pair.first)) ? [pair.first, pair.second] : [pair.second, pair.first];
   };
