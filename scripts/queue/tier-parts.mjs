@@ -7,10 +7,12 @@ const HOST_FOLDERS = "test/host/{conformance,packaging}/**/*.test.ts";
 const LAB = "test/lab/**/*.test.ts";
 /** Simulations and random searches need only Node.js, but take too long for the quick tier. */
 const SIMULATIONS = [
-  "test/sim/!(defects).test.ts",
+  "test/sim/!(defects|planted.host).test.ts",
   "test/sim/scenarios/*.test.ts",
   "agent/core/**/{apply-any-changes,membership-faults,service-watch}.test.ts",
 ];
+/** It bundles the simulator once for each defect, which takes too long for the gate. */
+const PLANTED = "test/sim/planted.host.test.ts";
 const PATIENT = ["--timeout", "600000"];
 
 /** A pair of hosts waits most of its time. */
@@ -58,11 +60,12 @@ export function quickParts(words, work) {
 export function hostParts(words) {
   const part = (name, seconds, uses, files) =>
     mochaPart(`host/${name}`, seconds, uses, [...PATIENT, ...files, ...words]);
-  const elsewhere = ignoring(HOST_FOLDERS, LAB, ...SIMULATIONS, "node_modules/**");
+  const elsewhere = ignoring(HOST_FOLDERS, LAB, ...SIMULATIONS, PLANTED, "node_modules/**");
   return [
     part("conformance", 380, { cores: 0.3 }, ["test/host/conformance/**/*.test.ts"]),
     part("packaging", 580, COMPUTING, ["test/host/packaging/**/*.test.ts"]),
     { ...part("sim", 400, {}, SIMULATIONS), ...SIMULATING },
+    { ...part("planted", 300, {}, [PLANTED]), ...SIMULATING },
     part("others", 360, { cores: 0.3 }, [...elsewhere, MARKED]),
   ];
 }

@@ -5,11 +5,10 @@ import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 
 import { runBatch, type SeedOrder } from "./batch.ts";
-import { DEFECTS } from "./defects.ts";
 import { DENSE_SEED_FIRST, hasWatchdogs, PROTECTIONS } from "./faults/protection.ts";
 import { networkOf } from "./faults/provider-faults.ts";
 import { ADDRESSES, CLONES, LAYOUTS, MANY, WARM } from "./faults/workload.ts";
-import { bundleSimulator, findDefect, SeedRunner } from "./find-defects.ts";
+import { bundleSimulator, SeedRunner } from "./find-defects.ts";
 import { FAULT_NAMES, runSeed } from "./random-run.ts";
 
 /** Seeds with faults close together: the fewest that have every layout. `npm run sim` runs more. */
@@ -92,14 +91,6 @@ suite("seeds", () => {
   ] as const) {
     test(`seed ${seed} keeps every rule: ${what}`, () =>
       keepsRules({ seed, tokenTimeoutMs: null, focus: "serves-badly" })).timeout(BUSY_MAX_MS);
-  }
-
-  // A change of the core can move a scenario past its moment, and then it passes whatever happens.
-  for (const defect of DEFECTS.filter(({ scenario }) => scenario !== undefined)) {
-    test(`scenario ${defect.scenario} fails if ${defect.name}`, async () => {
-      const { order } = await findDefect(defect, { folder, well: runner, limitMs: BUSY_MAX_MS });
-      assert.deepEqual(order, { scenario: defect.scenario });
-    }).timeout(BUSY_MAX_MS);
   }
 
   test("seeds with every kind of fault, layout and protection keep every rule", async () => {
