@@ -73,6 +73,8 @@ async function live(hosts: Hosts, balancer: Balancer, etcd: Etcd): Promise<strin
   await serving("adoption", () => makePair(hosts));
   await run(ip1, "lbctl node standby ip1 --wait && lbctl node unstandby ip1 --wait");
   await write(ip2, UPLOAD, "of a client");
+  // Otherwise the first line of the status says that ip1 lacks the uploads.
+  await must(hosts, ip1, "lbctl property set drift-ignore=data:/srv/www/uploads");
   await run(ip1, `echo '# edit' >>${file} && lbctl resource deploy webserver --yes`);
   assert.equal(ip2.read(UPLOAD), "of a client");
   for (const machine of both) await serving("reboot", () => reboot(machine));
@@ -88,7 +90,7 @@ async function live(hosts: Hosts, balancer: Balancer, etcd: Etcd): Promise<strin
   });
   const backup = await ip2.must(["lbctl", "config", "backup"]);
   for (const machine of both) await makeEmpty(machine);
-  // Scripts for release 0.3.0 start the agent themselves.
+  // Some scripts start the agent themselves.
   await must(hosts, ip1, "lbctl config restore - && lbctl cluster start", `${backup}\n`);
   // An empty host starts with and without the option.
   const start = balancer === "httpd" ? "--start" : "";
