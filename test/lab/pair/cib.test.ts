@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { WRITTEN_DEFAULTS } from "../../../agent/core/model/index.ts";
 import {
   configOf,
   formPair,
@@ -77,6 +78,8 @@ suite("pair: the configuration of a Pacemaker cluster", function () {
     const [first, second] = await Promise.all(pair.lab.hosts.map(configOf));
     assert.deepEqual(first, second);
     assert.deepEqual(first?.properties, {
+      // Pacemaker does not have these, so the import keeps them.
+      ...WRITTEN_DEFAULTS,
       "stonith-enabled": "false",
       "no-quorum-policy": "ignore",
     });
