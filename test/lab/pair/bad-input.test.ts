@@ -231,7 +231,8 @@ suite("pair: mistakes of people", function () {
 
     test("a peer of the next minor release, of a newer protocol too, becomes one", async () => {
       await copyPrograms(pair.second, "/tmp/next");
-      const change = `s/oldest: *1, *newest: *1/oldest:1,newest:2/; s/"${RELEASE}"/"0.99.0"/`;
+      const release = `s/RELEASE *= *"${RELEASE}"/RELEASE="0.99.0"/`;
+      const change = `s/oldest: *1, *newest: *1/oldest:1,newest:2/; ${release}`;
       await must(pair.second, `sed -i '${change}' /tmp/next/*.cjs`);
       await must(pair.second, "node /tmp/next/lbctl.cjs cluster start");
       await must(pair.first, "lbctl cluster start");
