@@ -22,6 +22,7 @@ import type { OpenWitness } from "../shell/witnesses.ts";
 import type { BackendKeeper } from "./backend-keeper.ts";
 import type { ConnectionKeeper } from "./connection-keeper.ts";
 import type { DeploymentRelay } from "./deployment-relay.ts";
+import type { ForwardingTrials } from "./forwarding-trials.ts";
 import type { OpenEvents } from "./open-events.ts";
 import type { ProcessRecorder } from "./open-recorder.ts";
 import type { PathKeeper } from "./path-keeper.ts";
@@ -68,6 +69,7 @@ export interface NodeParts {
   backends: BackendKeeper | null;
   connections: ConnectionKeeper | null;
   drains: Drains | null;
+  trials: ForwardingTrials | null;
   sites: SiteKeeper | null;
   paths: PathKeeper | null;
   witness: OpenWitness | null;

@@ -67,6 +67,7 @@ import { openWitness } from "../shell/witnesses.ts";
 import { BackendKeeper } from "./backend-keeper.ts";
 import { ConnectionKeeper } from "./connection-keeper.ts";
 import { closeNode } from "./end-node.ts";
+import { ForwardingTrials } from "./forwarding-trials.ts";
 import { isUnderSystemd, type NodeParts, post, runPart } from "./node-parts.ts";
 import { openRehearsals, openTakeovers, tellHeartbeat } from "./open-heartbeat.ts";
 import { openInspection } from "./open-inspection.ts";
@@ -222,11 +223,18 @@ function prepareChecks(
     onCompared: (reports) => post(parts, { kind: "sitesCompared", reports }),
   });
   const compareSites = async () => runPart(parts, "drift", () => parts.sites?.compareNow());
+  const trials = new ForwardingTrials({
+    state: driver.state,
+    send: (packet) => parts.transport?.send(packet),
+    log: settings.log.write,
+  });
+  parts.trials = trials;
   parts.inspector = new Restartable(boundary, "inspection", () =>
     openInspection({
       settings,
       ports: { ...shared, compareSites, listNotes: (resource) => listNotes(parts, resource) },
       driver,
+      trials,
       operationsEnded: () => parts.operationsEnded,
       listWitnessFaults: () => parts.witness?.listFaults?.() ?? [],
       onInspected: (event) => {

@@ -231,6 +231,7 @@ const WORDS: Readonly<Record<Exclude<EventName, EventCode>, string>> = {
   diskCleaned: "a leftover file was removed",
   diskFailed: "the state folder cannot be used",
   drainFailed: "connection draining failed",
+  forwardingUntried: "a trial of forwarding could not be made",
   ipCommandFailed: "a command for the network failed",
   journalFailed: "events were not stored",
   kernelWatchEnded: "the watch of addresses and links ended",

@@ -118,6 +118,7 @@ function openMessages(parts: NodeParts, incarnation: string): MessageTransport {
       const isTaken =
         parts.deployments?.take(packet) ||
         parts.settings.boundary.run("drift", () => parts.sites?.channel.take(packet)) ||
+        parts.settings.boundary.run("inspection", () => parts.trials?.take(packet)) ||
         parts.settings.boundary.run("connections", () => parts.connections?.channel.take(packet));
       if (isTaken !== true) post(parts, { kind: "packetReceived", packet });
     },

@@ -28,6 +28,7 @@ import {
 } from "../shell/inspector/index.ts";
 import { type ClusterFiles, readClusterFiles } from "../shell/read-cluster-files.ts";
 import { checkStartFiles, START_FILES } from "../shell/start-files.ts";
+import type { ForwardingTrials } from "./forwarding-trials.ts";
 import type { NodeSettings } from "./node-parts.ts";
 import { openSelfTest } from "./open-self-test.ts";
 import { PageKeeper } from "./page-keeper.ts";
@@ -54,6 +55,7 @@ export interface InspectionParts {
     | "onInspected"
   >;
   readonly driver: Driver;
+  readonly trials: ForwardingTrials;
   /** Grows with each operation that has ended. */
   readonly operationsEnded: () => number;
   readonly listWitnessFaults: () => readonly WitnessFault[];
@@ -62,7 +64,8 @@ export interface InspectionParts {
 
 /** Starts the inspections. Call it after the core is running, so that they do not delay it. */
 export function openInspection(parts: InspectionParts): Inspector {
-  const { settings, ports, driver, operationsEnded, listWitnessFaults, onInspected } = parts;
+  const { settings, ports, driver, trials } = parts;
+  const { operationsEnded, listWitnessFaults, onInspected } = parts;
   const { configFolder, stateFolder, logFolder, start, files } = settings;
   const { nodes } = start.config;
   const checkCib = openCibCheck(stateFolder);
@@ -89,7 +92,9 @@ export function openInspection(parts: InspectionParts): Inspector {
     }),
     listPages: (resource) => pages.listPages(resource),
     needsSockets: () => !mayRunApplication(driver.state()),
-    testSelf: selfTest.refresh,
+    testSelf: async (isAsked) => {
+      await Promise.all([selfTest.refresh(isAsked), trials.refresh(isAsked)]);
+    },
     lacksWayBack: () => lacksWayBack(driver.state()),
     resources: () => inspectedResources(driver.state(), Date.now()),
     isBusy: () => isWorkUnderWay(driver.state()),
@@ -129,10 +134,11 @@ export function openInspection(parts: InspectionParts): Inspector {
         selfTestNews +
         settings.malfunctions.news +
         runtimeNews(state);
-      const faults = JSON.stringify(listWitnessFaults());
+      const faults = JSON.stringify([listWitnessFaults(), trials.results]);
       return `${renderCibVersion(cib.version)} ${news} ${wallAheadMs} ${changed} ${faults}`;
     },
-    onInspected: (inspection, askId, hostFacts) => {
+    onInspected: (found, askId, hostFacts) => {
+      const inspection = { ...found, ...(trials.results.length > 0 && { trials: trials.results }) };
       const facts = hostFacts === undefined ? {} : { hostFacts };
       onInspected({ kind: "inspected", inspection, askId, wallMs: Date.now(), ...facts });
     },

@@ -49,6 +49,7 @@ export function runNode(settings: NodeSettings): void {
     backends: null,
     connections: null,
     drains: null,
+    trials: null,
     sites: null,
     paths: null,
     witness: null,

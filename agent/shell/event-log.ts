@@ -294,6 +294,7 @@ export type ShellEventName =
   | "diskCleaned"
   | "diskFailed"
   | "drainFailed"
+  | "forwardingUntried"
   | "findingMailed"
   | "ipCommandFailed"
   | "journalFailed"

@@ -38,6 +38,7 @@ const EVENTS: Readonly<Record<ShellEventName, Reported | null>> = {
   diskCleaned: null,
   diskFailed: null, // disk-failed, state-folder
   drainFailed: { what: "connection draining failed" },
+  forwardingUntried: null, // The status says why there is no early takeover.
   findingMailed: null,
   ipCommandFailed: { what: "ip kept failing", isRetried: true },
   journalFailed: { what: "the timeline lost events", folder: "stateFolder" },

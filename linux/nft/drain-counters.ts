@@ -4,7 +4,7 @@ import { familyOf } from "./families.ts";
 import { listNft, type NftRunner, type Ruleset } from "./run-nft.ts";
 
 /** Ahead of every chain of the host's firewall. */
-const FIRST_PRIORITY = -2_147_483_647;
+export const FIRST_PRIORITY = -2_147_483_647;
 
 /** The packets of one table, by the name of the counter. */
 type Counters = ReadonlyMap<string, number>;

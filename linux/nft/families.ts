@@ -9,6 +9,9 @@ export const FAMILIES = ["ip", "ip6"] as const;
 /** The type of an address in a set. */
 export const ADDRESS_TYPES = { ip: "ipv4_addr", ip6: "ipv6_addr" } as const;
 
+/** The address of the loopback interface. */
+export const LOOPBACK = { ip: "127.0.0.1", ip6: "::1" } as const;
+
 /** The family of a valid address. */
 export function familyOf(ip: string): Family {
   return isIP(ip) === 6 ? "ip6" : "ip";

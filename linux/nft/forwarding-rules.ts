@@ -1,7 +1,7 @@
 /** Rules by which the target of a planned move passes old connections on to the source. */
 import type { Forwarding } from "../drain-port.ts";
 import { countByAddress } from "./drain-counters.ts";
-import { ADDRESS_TYPES, type Family, familyOf } from "./families.ts";
+import { ADDRESS_TYPES, type Family, familyOf, LOOPBACK } from "./families.ts";
 import {
   addElements,
   type NftRunner,
@@ -120,7 +120,7 @@ export function renderForwarding(
 export function renderOpenings(ips: readonly string[], forMs: number): Omit<Ruleset, "table"> {
   const ip = familyOf(ips[0] ?? "");
   const flip = `meta mark set meta mark ^ ${COPY_MARK}`;
-  const loopback = ip === "ip" ? "127.0.0.1" : "::1";
+  const loopback = LOOPBACK[ip];
   const lines = [
     setOfOpen(ips, ip, forMs),
     ...chain("copy", [

@@ -7,7 +7,7 @@ export {
   renderArrivals,
 } from "./drain-counters.ts";
 export { DRAIN_TABLE, renderDrain } from "./drain-rules.ts";
-export { familyOf } from "./families.ts";
+export { familyOf, LOOPBACK } from "./families.ts";
 export {
   keepConnections,
   keepForwarding,
@@ -30,6 +30,12 @@ export {
 } from "./run-nft.ts";
 export { renderSilence, silenceFamily } from "./silence-rules.ts";
 export { renderTickle, SPARE_PORTS, TICKLE_TABLE } from "./tickle-rules.ts";
+export {
+  renderTrialCounters,
+  renderTrialSender,
+  type TrialPath,
+  trialTable,
+} from "./trial-rules.ts";
 export {
   renderTunnelFilter,
   renderTunnelSenders,

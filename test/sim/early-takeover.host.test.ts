@@ -142,6 +142,14 @@ suite("the whole token timeout stands", () => {
       },
     ],
     [
+      "behind a filter against spoofing",
+      "filtered",
+      (sim) => {
+        findOwner(sim).drains.isFiltered = true;
+        sim.runMs(35_000);
+      },
+    ],
+    [
       "while nft refuses the table",
       "",
       (sim) => {

@@ -37,6 +37,7 @@ export { isUnblocked } from "./queries/acting-alone.ts";
 export { isUncontested, mayRepairHere } from "./queries/addresses-elsewhere.ts";
 export { awaitsRepair } from "./queries/awaited-repairs.ts";
 export { listPeerAddresses } from "./queries/connection-duties.ts";
+export { listTrialPaths } from "./queries/early-takeover.ts";
 export { propertiesOf, runsEverywhere } from "./queries/effective-values.ts";
 export { isPartOff } from "./queries/failed-parts.ts";
 export { isPeerFenced } from "./queries/fencing-due.ts";

@@ -16,6 +16,12 @@ export interface LinkedAddress extends AddressLink {
   readonly limitMs: number;
 }
 
+/** Whether the packets that the peer would forward for an address have reached this host. */
+export interface ForwardingTrial {
+  readonly resource: ResourceId;
+  readonly arrives: boolean;
+}
+
 /** An address that drains on this host. */
 export interface MeasuredDrain {
   readonly resource: ResourceId;

@@ -179,6 +179,7 @@ export type {
   DrainOrder,
   DrainPackets,
   DrainReport,
+  ForwardingTrial,
   LinkedAddress,
   MeasuredDrain,
   PacketCount,

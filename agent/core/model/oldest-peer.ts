@@ -54,7 +54,12 @@ export const SIGNAL_INCARNATION = "5349474e414c0000";
  * A packet has no field for its channel. No ring has these representatives, so they mark the
  * packets of the channels beside that of the core.
  */
-export const CHANNEL_REPRESENTATIVES = { deployments: 0, sites: 253, connections: 255 } as const;
+export const CHANNEL_REPRESENTATIVES = {
+  deployments: 0,
+  trials: 252,
+  sites: 253,
+  connections: 255,
+} as const;
 
 /** Begins a text with the orders for backends, which poses as the answer to no deployment call. */
 export const BACKEND_ORDERS_PREFIX = '.{"id":0,"json":"","orders":';

@@ -156,6 +156,7 @@ export const INSPECTION: Shape<Inspection> = object({
   macs: optional(TEXTS),
   routing: optional(ROUTING),
   ports: optional(PORTS),
+  trials: optional(list(object({ resource: TEXT, arrives: FLAG }))),
   host: optional(HOST_INSPECTION),
 });
 

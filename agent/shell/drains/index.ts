@@ -2,3 +2,4 @@
 export { closePools, type PoolsOutcome, type PoolsRequest } from "./close-pools.ts";
 export { DrainReconciler } from "./drain-reconciler.ts";
 export { Drains } from "./host-drains.ts";
+export { listArrived, sendTrialPackets } from "./trial-packets.ts";

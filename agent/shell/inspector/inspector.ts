@@ -79,7 +79,7 @@ export interface InspectorPorts extends ActionPorts {
   };
   /** True while the comparison with the peer finds that this host lacks a route. */
   readonly lacksWayBack?: () => boolean;
-  /** Repeats the self-test if that is due. */
+  /** Repeats the self-test and the trial of forwarding, if they are due. */
   readonly testSelf?: (isAsked: boolean) => Promise<void>;
   /** Compares the servers' files with the peer's, for an operator who waits. */
   readonly compareSites?: () => Promise<void>;

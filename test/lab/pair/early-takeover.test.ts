@@ -73,3 +73,49 @@ suite("pair: an early takeover", function () {
     assert.ok(upload.length > 0 && !upload.includes("hangs"), `${upload}`);
   });
 });
+
+for (const [family, address] of [
+  ["ip", VIRTUAL_IP],
+  ["ip6", "fd33::20"],
+] as const) {
+  suite(`pair: ${address} behind a filter against spoofing`, function () {
+    this.timeout(300_000);
+    let site: LongSite;
+
+    suiteSetup(async () => {
+      site = await openLongSite("nginx", address, "ip1 ip2 --profile guest");
+      for (const host of site.lab.hosts) await must(host, NETWORK);
+    });
+
+    suiteTeardown(() => site?.close());
+
+    test("a trial finds the filter before any move, and its removal too", async () => {
+      const owner = (await holds(site.first, address)) ? site.first : site.second;
+      const standby = site.lab.peerOf(owner);
+      const untilObstacle = async (obstacle: string) => {
+        await run(owner, "lbctl resource check");
+        for (const host of [owner, standby]) {
+          await untilStatus(
+            host,
+            `"${obstacle}"`,
+            (one) => one.earlyTakeover?.obstacle === obstacle,
+          );
+        }
+      };
+      await untilObstacle("");
+      // Stands in for a switch port that passes only the addresses of its host.
+      const listed = await must(standby, `ip -o -${family === "ip" ? 4 : 6} address show dev eth0`);
+      const own = [address, ...[...listed.matchAll(/inet6? ([^/]+)/g)].map(([, ip]) => ip)];
+      const filter = `table netdev port { chain out {
+        type filter hook egress device eth0 priority 0;
+        ${family} saddr != { ${own} } drop; }; }`;
+      await must(standby, `nft '${filter}'`);
+      await untilObstacle("filtered");
+      await must(standby, "nft delete table netdev port");
+      await untilObstacle("");
+      for (const host of site.lab.hosts) {
+        assert.doesNotMatch(await must(host, "nft list tables"), /lb_cluster_trial/);
+      }
+    });
+  });
+}

@@ -408,7 +408,11 @@ export class AgentProcess {
         const link = { nic: "eth0", mac: `02:00:00:00:00:0${host.id}` };
         return { resource: id, findings, facts: [], ...(id.startsWith("ip") && { link }) };
       });
-      this.#post({ kind: "inspected", inspection: { resources }, askId, wallMs: host.wallMs() });
+      const trials = resources.flatMap(({ resource, link }) =>
+        link === undefined ? [] : { resource, arrives: !host.drains.isFiltered },
+      );
+      const inspection = { resources, trials };
+      this.#post({ kind: "inspected", inspection, askId, wallMs: host.wallMs() });
     });
   }
 

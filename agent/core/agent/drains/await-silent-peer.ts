@@ -22,8 +22,8 @@ import {
 import { drainReportOf, listChanging, listHeldIds } from "../queries/drains.ts";
 import {
   findEarlyTakeoverObstacle,
-  findLink,
   listLinkedAddresses,
+  listWithPeerMac,
 } from "../queries/early-takeover.ts";
 import { listUnreleasedIds } from "../queries/ownership.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
@@ -81,10 +81,7 @@ function beginForwarding(state: AgentState, now: Instant): AgentStep {
   const isDue = isGuest(arbitration.tokenTimeoutMs) && isOnlyPeerSilent(arbitration);
   if (!isDue || findEarlyTakeoverObstacle(state, now) !== null) return withoutEffects(state);
   const expiresAt = lastTokenAt(arbitration) + EARLY_TAKEOVER_MS.expiry;
-  const addresses = listLinkedAddresses(state, listHeldIds(state, "peer"), now).flatMap((one) => {
-    const peerMac = findLink(state, "peer", one.resource)?.mac;
-    return peerMac === undefined ? [] : { ...one, peerMac };
-  });
+  const addresses = listWithPeerMac(state, "peer", now);
   if (addresses.length === 0 || now >= expiresAt) return withoutEffects(state);
   const resources = addresses.map(({ resource }) => resource);
   const order = { what: "forwardToSilent", addresses, expiresInMs: expiresAt - now } as const;

@@ -6,7 +6,9 @@
 import { type Instant, identifyServer } from "../../../../base/index.ts";
 import {
   type EarlyTakeoverObstacle,
+  type Inspection,
   isBuiltInAddressAgent,
+  isGuest,
   type LinkedAddress,
   listPrimitives,
   type Primitive,
@@ -34,11 +36,15 @@ import { usesWatchdog } from "./watchdog-wait.ts";
 /** A shorter drain would cut connections that a host keeps if nothing moves. */
 const DRAIN_LEAST_MS = 120_000;
 
-type Host = "local" | "peer";
+const HOSTS = ["local", "peer"] as const;
+
+type Host = (typeof HOSTS)[number];
 type Test = (state: AgentState, now: Instant) => boolean;
 
-/** What is configured comes first, so that the status names a reason that lasts. */
-const OBSTACLES: readonly (readonly [EarlyTakeoverObstacle, Test])[] = [
+type Obstacles = readonly (readonly [EarlyTakeoverObstacle, Test])[];
+
+/** With one of these, forwarding is not even tried. */
+const OBSTACLES_OF_PAIR: Obstacles = [
   ["protected", (state) => state.witness !== null || hasFencing(state.cib) || usesWatchdog(state)],
   ["more-moves", (state, now) => !listMoving(state, now).every(isBuiltInAddress)],
   ["no-segment", (state, now) => !areOnSegment(state, now)],
@@ -46,6 +52,11 @@ const OBSTACLES: readonly (readonly [EarlyTakeoverObstacle, Test])[] = [
   ["short-drain", (state, now) => hasShortDrain(state, now)],
   ["no-peer", (state) => !hasPeer(state) || !isMeetingOver(state)],
   ["peer-cannot", ({ meeting }) => !survivesEarlyTakeover(meeting.peerHello)],
+];
+
+/** What is configured comes first, so that the status names a reason that lasts. */
+const OBSTACLES: Obstacles = [
+  ...OBSTACLES_OF_PAIR,
   ["unmanaged", (state, now) => listUnmanaged(state, now).size > 0],
   ["not-ready", (state, now) => !isStandbyReady(state, now)],
   ["data", ({ inspections }) => inspections.sites.some(({ hasData }) => hasData)],
@@ -53,6 +64,8 @@ const OBSTACLES: readonly (readonly [EarlyTakeoverObstacle, Test])[] = [
   ["transparent", (state) => findTransparentServer(state) !== null],
   ["no-own-mac", (state, now) => !listMoving(state, now).every((one) => hasOwnMacs(state, one))],
   ["no-forwarding", (state) => hasForwardingFailed(state)],
+  ["filtered", (state, now) => listTrialResults(state, now).includes(false)],
+  ["untried", (state, now) => listTrialResults(state, now).includes(undefined)],
   ["draining", ({ drains }) => isBusy(drains) || isBusy(drains.there)],
 ];
 
@@ -62,6 +75,25 @@ export function findEarlyTakeoverObstacle(
   now: Instant,
 ): EarlyTakeoverObstacle | null {
   return OBSTACLES.find(([, holds]) => holds(state, now))?.[0] ?? null;
+}
+
+/** The addresses of a host for which forwarding is tried, with this host's interface for each. */
+export function listTrialPaths(state: AgentState, owner: Host, wallMs: number) {
+  if (!isGuest(state.arbitration.tokenTimeoutMs)) return [];
+  const now = wallMs - state.wallAheadMs;
+  if (OBSTACLES_OF_PAIR.some(([, holds]) => holds(state, now))) return [];
+  return listWithPeerMac(state, owner, now).map(({ resource, ip, nic, mac, peerMac }) => {
+    const [ownerMac, senderMac] = owner === "local" ? [mac, peerMac] : [peerMac, mac];
+    return { resource, ip, nic, ownerMac, senderMac };
+  });
+}
+
+/** The addresses that a host holds, if their interfaces on both hosts are known. */
+export function listWithPeerMac(state: AgentState, owner: Host, now: Instant) {
+  return listLinkedAddresses(state, listHeldIds(state, owner), now).flatMap((one) => {
+    const peerMac = findLink(state, "peer", one.resource)?.mac;
+    return peerMac === undefined ? [] : { ...one, peerMac };
+  });
 }
 
 /** Those of the resources that are addresses with a known interface on this host. */
@@ -79,9 +111,27 @@ export function listLinkedAddresses(
 }
 
 /** The interface of an address on a host, by that host's last inspection; null: not known. */
-export function findLink({ inspections }: AgentState, host: Host, id: ResourceId) {
-  const known = host === "local" ? inspections.here : inspections.there;
-  return known?.inspection.resources.find(({ resource }) => resource === id)?.link ?? null;
+function findLink(state: AgentState, host: Host, id: ResourceId) {
+  return inspectionOf(state, host)?.resources.find(({ resource }) => resource === id)?.link ?? null;
+}
+
+function inspectionOf({ inspections }: AgentState, host: Host): Inspection | undefined {
+  return (host === "local" ? inspections.here : inspections.there)?.inspection;
+}
+
+/** For each address, whether forwarded packets have reached its owner; undefined: not tried. */
+function listTrialResults(state: AgentState, now: Instant): readonly (boolean | undefined)[] {
+  return HOSTS.flatMap((owner) => {
+    const trials = inspectionOf(state, owner)?.trials ?? [];
+    return listHeldAddresses(state, owner, now).map(
+      (id) => trials.find(({ resource }) => resource === id)?.arrives,
+    );
+  });
+}
+
+function listHeldAddresses(state: AgentState, owner: Host, now: Instant): readonly ResourceId[] {
+  const held = listHeldIds(state, owner);
+  return listMoving(state, now).flatMap(({ id }) => (held.includes(id) ? id : []));
 }
 
 function isBuiltInAddress({ agent }: Primitive): boolean {
@@ -111,9 +161,7 @@ function hasShortDrain(state: AgentState, now: Instant): boolean {
 
 /** With addresses on both hosts, each is the standby of the other. */
 function isStandbyReady(state: AgentState, now: Instant): boolean {
-  const addresses = listMoving(state, now).map(({ id }) => id);
-  const isOwner = (host: Host) => listHeldIds(state, host).some((id) => addresses.includes(id));
-  const owners = (["local", "peer"] as const).filter(isOwner);
+  const owners = HOSTS.filter((host) => listHeldAddresses(state, host, now).length > 0);
   return owners.length > 0 && owners.every((owner) => isReady(state, owner === "peer"));
 }
 

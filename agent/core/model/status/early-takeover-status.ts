@@ -16,6 +16,8 @@ export const EARLY_TAKEOVER_OBSTACLES = {
   transparent: "the server is a transparent proxy, whose connections cannot be drained",
   "no-own-mac": "the hosts are not known to have a hardware address each",
   "no-forwarding": "forwarding has failed in the self-test or in the last drain",
+  filtered: "the network drops what the standby forwards, as a filter against spoofing does",
+  untried: "forwarding by the standby could not be tried yet",
   draining: "a drain is under way",
 } as const;
 

@@ -7,7 +7,7 @@ import {
   type RuntimeItem,
   type SiteDifference,
 } from "../../../../base/index.ts";
-import type { AddressLink } from "../drain.ts";
+import type { AddressLink, ForwardingTrial } from "../drain.ts";
 import type { NodeName, ResourceId } from "../names.ts";
 
 /** The kinds of things that are compared between the nodes. */
@@ -205,6 +205,8 @@ export interface Inspection {
   readonly routing?: HostRouting;
   /** Absent: there is no address, or there are too many sockets. */
   readonly ports?: HostPorts;
+  /** Absent: forwarding has not been tried. */
+  readonly trials?: readonly ForwardingTrial[];
   readonly host?: HostInspection;
 }
 
