@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { Change } from "../../agent/core/model/index.ts";
+import { type Change, PROFILE_TOKEN_MS } from "../../agent/core/model/index.ts";
 import { INTERRUPTIONS, type Interruption, interruptActiveHost } from "./faults/single-faults.ts";
-import { ask, WARM_UNIT } from "./faults/workload.ts";
+import { ask, WARM, WARM_UNIT } from "./faults/workload.ts";
 import { CALM_MS, findOwner, listOwners, settleGuests } from "./guest-pair.ts";
 import type { Simulation } from "./simulation.ts";
 import type { Host } from "./world/host.ts";
@@ -120,7 +120,9 @@ suite("an early takeover", () => {
       awaitToken(sim);
       sim.runMs(phaseMs);
       sim.cutFrames(owner.side, 1);
-      sim.runUntil(sim.timeline.nowMs + 1600, () => standby.active.has("ip"));
+      sim.runUntil(sim.timeline.nowMs + 1600, () => !owner.active.has("ip"));
+      assert.equal(standby.agent?.state().ring?.hasPeer, true, "the standby has not begun");
+      sim.runUntil(sim.timeline.nowMs + 200, () => standby.active.has("ip"));
       assert.deepEqual(listOwners(sim), [standby.side]);
     }
   });
@@ -183,6 +185,23 @@ suite("the whole token timeout stands", () => {
       assert.ok(crashOwner(sim).takenMs >= 2000);
     });
   }
+
+  test("an owner that cannot send for 1.1 s keeps the address", () => {
+    const sim = settleGuests("nothing", WARM_UNIT);
+    const owner = findOwner(sim);
+    awaitToken(sim);
+    sim.runMs(415);
+    sim.cutFrames(owner.side, 1);
+    sim.runUntil(sim.timeline.nowMs + 1100, () => !owner.active.has("ip"));
+    assert.deepEqual(listOwners(sim), [owner.side]);
+  });
+
+  test("with any other timeout above that of the profile fast", () => {
+    for (const tokenMs of [PROFILE_TOKEN_MS.fast + 1, 1000, PROFILE_TOKEN_MS.guest + 1]) {
+      const { takenMs } = crashOwner(settleGuests("nothing", WARM, tokenMs));
+      assert.ok(takenMs >= tokenMs, `${takenMs} ms of ${tokenMs}`);
+    }
+  });
 
   for (const [name, obstacle, settle] of [
     ["with a witness", "protected", () => settleGuests("a witness")],

@@ -12,11 +12,15 @@ type Protection = "nothing" | "a witness" | "fencing" | "long leases";
 /** After this time the nodes send the fewest tokens again, which is the worst case. */
 export const CALM_MS = 3 * PROFILE_TOKEN_MS.guest + 500;
 
-export function settleGuests(protection: Protection, layout: Layout = WARM): Simulation {
+export function settleGuests(
+  protection: Protection,
+  layout: Layout = WARM,
+  tokenTimeoutMs: number = PROFILE_TOKEN_MS.guest,
+): Simulation {
   const hasLongLeases = protection === "long leases";
   const sim = new Simulation({
     seed: 1,
-    tokenTimeoutMs: PROFILE_TOKEN_MS.guest,
+    tokenTimeoutMs,
     quorum: { ...TWO_NODE, aloneAfterMs: GUEST_MS.aloneAfter },
     witness: protection === "a witness" ? "etcd" : null,
     habits: { driftsPpm: [0, 0], endsLifetimesLate: false, hasLongLeases },

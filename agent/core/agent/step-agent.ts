@@ -132,13 +132,7 @@ const REPORT: readonly Pass[] = [
  * The watchdog and the tokens. Last, because the peer acts on them: they must follow from the final
  * state of the step, such as a reset that the plan has ordered.
  */
-const SIGNAL: readonly Pass[] = [
-  settleSelfFencing,
-  settleOffer,
-  settleGrant,
-  settleTerms,
-  settleFacts,
-];
+const SIGNAL: readonly Pass[] = [settleSelfFencing, settleOffer, settleGrant, settleTerms];
 
 const PASSES = [CATCH_UP, ARBITRATE, UPDATE_INPUT, ACT, REPORT, SIGNAL].flat();
 
@@ -170,6 +164,7 @@ export function stepAgent(state: AgentState, event: AgentEvent, now: Instant): A
   }
   let step = acceptEvent(withBurstEnd(state, null), event, now);
   for (const pass of PASSES) step = joinSteps(step, pass(step.state, now));
+  step = joinSteps(step, settleFacts(step.state, state, now));
   // The guard is told last what has changed in the whole step.
   step = joinSteps(step, settleOwners(step.state, state, now));
   step = joinSteps(step, sendGathered(step.state, now));

@@ -26,7 +26,7 @@ import {
   type MembershipStep,
   withReport,
 } from "./membership.ts";
-import { allowsEarlyTakeover, receptionTimeoutMs } from "./token-timing.ts";
+import { allowsEarlyTakeover, receptionTimeoutMs, usualReceptionMs } from "./token-timing.ts";
 
 /** Gives way to a deaf peer that is taking over, or else reports a change of reception. */
 export function judgeReception(state: Membership, now: Instant): MembershipStep {
@@ -115,12 +115,18 @@ function mustGiveWay(state: Membership, now: Instant): boolean {
   // A guard without an agent gives way too, but not to a claim left over from a failed peer agent.
   const guardGivesWay = state.offerState !== null && lastToken.facts.state !== "unwell";
   if (state.condition !== "well" && !guardGivesWay) return false;
+  return receptionOf(state, now, giveWayMs(state)) === "deaf" && !hasJustResumed(state, now);
+}
+
+/** The time without an echo after which this node gives way to a claim. */
+function giveWayMs(state: Membership): number {
+  const { settings } = state;
   // With the profile `instant`, a member may take over within milliseconds (take-ahead.ts). This
   // node cannot see whether packet loss has made the peer wait longer, so it assumes the short
   // wait.
-  const isPeerQuick = state.settings.isInstant === true && isPaired(state);
-  const deafAfterMs = isPeerQuick ? INSTANT_MS.suspicion : undefined;
-  return receptionOf(state, now, deafAfterMs) === "deaf" && !hasJustResumed(state, now);
+  if (settings.isInstant === true && isPaired(state)) return INSTANT_MS.suspicion;
+  const mayBeEarly = isPaired(state) && !state.isPeerPatient;
+  return mayBeEarly ? receptionTimeoutMs(settings) : usualReceptionMs(settings);
 }
 
 /**

@@ -43,6 +43,7 @@ export type MembershipEvent =
       readonly facts: TokenFacts;
       /** True if the agent is taking over the peer's resources, or has done so. */
       readonly claims: boolean;
+      readonly isPeerPatient?: true;
     }
   /** The agent hangs or has exited. `holds` lists the addresses that are still on this host. */
   | { readonly kind: "agentUnwell"; readonly holds: readonly string[] }
@@ -224,6 +225,8 @@ export interface Membership {
   readonly hasGivenWay: boolean;
   /** True if the local agent is taking over the peer's resources, or has done so. */
   readonly claims: boolean;
+  /** True while the local agent knows that the peer waits for the whole token timeout. */
+  readonly isPeerPatient: boolean;
   readonly links: readonly LinkState[];
   /** The sequence number of the last round of tokens that this node sent. */
   readonly sequence: number;
@@ -267,6 +270,7 @@ export function atStep(state: Membership, lastStepAt: Instant): Membership {
     reportedReception: state.reportedReception,
     hasGivenWay: state.hasGivenWay,
     claims: state.claims,
+    isPeerPatient: state.isPeerPatient,
     links: state.links,
     sequence: state.sequence,
     sent: state.sent,

@@ -76,6 +76,7 @@ export function initialMembership(settings: MembershipSettings, now: Instant): M
     reportedReception: "silent",
     hasGivenWay: false,
     claims: false,
+    isPeerPatient: false,
     links,
     sequence: 0,
     sent: [],
@@ -181,11 +182,12 @@ function handleEvent(state: Membership, event: MembershipEvent, now: Instant): M
 
 function noteAgentFacts(
   state: Membership,
-  { facts, claims }: MembershipEvent & { readonly kind: "factsAdvertised" },
+  { facts, claims, isPeerPatient }: MembershipEvent & { readonly kind: "factsAdvertised" },
   now: Instant,
 ): Membership {
   const isSame = isSameFacts(facts, state.facts) && claims === state.claims;
-  return isSame ? state : hurryToken({ ...state, facts, claims }, now);
+  const noted = { ...state, isPeerPatient: isPeerPatient === true };
+  return isSame ? noted : hurryToken({ ...noted, facts, claims }, now);
 }
 
 /**

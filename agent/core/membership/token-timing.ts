@@ -108,15 +108,15 @@ export function suspicionMs({ tokenTimeoutMs }: MembershipSettings): number {
  * early.
  */
 export function receptionTimeoutMs(settings: MembershipSettings): number {
-  if (allowsEarlyTakeover(settings)) return EARLY_TAKEOVER_MS.giveWay;
-  const { tokenTimeoutMs } = settings;
+  return allowsEarlyTakeover(settings) ? EARLY_TAKEOVER_MS.giveWay : usualReceptionMs(settings);
+}
+
+/** The same for a peer that does not take over early. */
+export function usualReceptionMs({ tokenTimeoutMs }: MembershipSettings): number {
   return Math.floor(isQuick(tokenTimeoutMs) ? tokenTimeoutMs / 2 : (3 * tokenTimeoutMs) / 4);
 }
 
-/**
- * True if the peer's agent may decide on an early takeover. This node cannot know whether it will,
- * so it is always prepared for one.
- */
+/** True if the peer's agent may decide on an early takeover, as far as the settings tell. */
 export function allowsEarlyTakeover({ tokenTimeoutMs, hasWitness }: MembershipSettings): boolean {
   return isGuest(tokenTimeoutMs) && hasWitness !== true;
 }

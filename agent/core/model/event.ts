@@ -4,10 +4,10 @@ import type { Cib, CibNotes } from "./configuration/cib.ts";
 import type { DrainFacts, DrainOrder, DrainPackets } from "./drain.ts";
 import type { FenceOrder, FenceOutcome } from "./fence-order.ts";
 import type {
+  HeartbeatCommand,
   HeartbeatReport,
   KeepingTerms,
   OwnersView,
-  TokenFacts,
 } from "./heartbeat/heartbeat-protocol.ts";
 import type { Grant } from "./heartbeat/hold-right.ts";
 import type { MessagePacket } from "./heartbeat/packet.ts";
@@ -213,7 +213,7 @@ export type AgentEvent =
 /** All effects of the agent, as data; performed in list order. */
 export type AgentEffect =
   | { readonly kind: "sendPacket"; readonly packet: MessagePacket }
-  | { readonly kind: "advertise"; readonly facts: TokenFacts; readonly claims: boolean }
+  | Extract<HeartbeatCommand, { readonly kind: "advertise" }>
   /** Ends the wait for a suspected peer; see `HeartbeatCommand`. */
   | { readonly kind: "peerSilent" }
   /** Tell the heartbeat process the addresses that these starts would hold; see there. */

@@ -77,6 +77,19 @@ export function findEarlyTakeoverObstacle(
   return OBSTACLES.find(([, holds]) => holds(state, now))?.[0] ?? null;
 }
 
+/**
+ * True if the peer would wait for the whole token timeout in spite of the profile `guest`. Finding
+ * no obstacle takes longest, and is the safe answer, so it stands until one of its inputs changes.
+ */
+export function findWhetherPeerWaits(state: AgentState, before: AgentState, now: Instant): boolean {
+  if (!isGuest(state.arbitration.tokenTimeoutMs)) return false;
+  // The peer forwards although nothing drains here, so it is about to take over early.
+  if (state.drains.there.forwarding.length > 0 && state.drains.draining.length === 0) return false;
+  const inputs = ["cib", "meeting", "inspections", "drains", "peerHistory"] as const;
+  const isDue = state.isPeerPatient || inputs.some((part) => state[part] !== before[part]);
+  return isDue && findEarlyTakeoverObstacle(state, now) !== null;
+}
+
 /** The addresses of a host for which forwarding is tried, with this host's interface for each. */
 export function listTrialPaths(state: AgentState, owner: Host, wallMs: number) {
   if (!isGuest(state.arbitration.tokenTimeoutMs)) return [];

@@ -31,6 +31,7 @@ import { giveUpResources } from "../operations/drop-resources.ts";
 import { greetHistory } from "../operations/histories.ts";
 import { decideClaim } from "../queries/claim.ts";
 import { packDrainReport } from "../queries/drains.ts";
+import { findWhetherPeerWaits } from "../queries/early-takeover.ts";
 import { listBesideHistory, listContestable, listUnreleasedIds } from "../queries/ownership.ts";
 import {
   explainPeerTooOld,
@@ -322,7 +323,7 @@ export function noteRefused(
 }
 
 /** Tells the peer, through the tokens, what this node is and holds. */
-export function settleFacts(state: AgentState, now: Instant): AgentStep {
+export function settleFacts(state: AgentState, before: AgentState, now: Instant): AgentStep {
   // Only the `leave` effect announces a leave: such a token lets the peer take over at once.
   const facts: TokenFacts = {
     state: "member",
@@ -334,9 +335,13 @@ export function settleFacts(state: AgentState, now: Instant): AgentStep {
       state.offer?.refusal === null && state.peerFacts?.stance === "offers" ? "accepts" : "idle",
   };
   const claims = decideClaim(state, now);
-  if (isAdvertised(facts, state.advertised) && claims === state.claims)
-    return withoutEffects(state);
-  return perform({ ...state, advertised: facts, claims }, { kind: "advertise", facts, claims });
+  const isPeerPatient = findWhetherPeerWaits(state, before, now);
+  const isKnown = claims === state.claims && isPeerPatient === state.isPeerPatient;
+  if (isKnown && isAdvertised(facts, state.advertised)) return withoutEffects(state);
+  return perform(
+    { ...state, advertised: facts, claims, isPeerPatient },
+    { kind: "advertise", facts, claims, ...(isPeerPatient && { isPeerPatient }) },
+  );
 }
 
 function isAdvertised(a: TokenFacts, b: TokenFacts | null): boolean {

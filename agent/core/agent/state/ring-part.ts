@@ -79,6 +79,8 @@ export interface RingPart {
   readonly advertised: TokenFacts | null;
   /** True when this node's tokens say that it takes over; see `Token.claims`. */
   readonly claims: boolean;
+  /** True if the heartbeat process was told that the peer cannot take over early. */
+  readonly isPeerPatient: boolean;
   readonly pauses: Pauses;
   /** Network interfaces of this host without a carrier, the latest last. */
   readonly downNics: readonly DownNic[];
@@ -113,6 +115,7 @@ export function initialRing(now: Instant): RingPart {
     peerFacts: null,
     advertised: null,
     claims: false,
+    isPeerPatient: false,
     pauses: { here: null, there: null, toldIn: null },
     downNics: [],
     addressNics: new Map(),

@@ -193,8 +193,14 @@ export type HeartbeatCommand =
   | { readonly kind: "serverPorts"; readonly ports: readonly number[] }
   /** Answers report `ping`; null: the agent is busy with events and has not read the ping yet. */
   | { readonly kind: "alive"; readonly ping: number | null }
-  /** `claims`: see `Token.claims`. */
-  | { readonly kind: "advertise"; readonly facts: TokenFacts; readonly claims: boolean }
+  | {
+      readonly kind: "advertise";
+      readonly facts: TokenFacts;
+      /** See `Token.claims`. */
+      readonly claims: boolean;
+      /** True if the peer cannot take over early, although the profile is `guest`. */
+      readonly isPeerPatient?: true;
+    }
   /** Nothing answers for the addresses of a peer that is suspected: the wait for it ends. */
   | { readonly kind: "peerSilent" }
   /**
