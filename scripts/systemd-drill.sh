@@ -26,7 +26,7 @@
 #   --idle      with --installed: measures an idle pair for --seconds N, after --warm SECONDS.
 #               --older FILE measures a second pair, of that package, at the same time
 #   --guest     the second host is emulated, with SELinux enforcing and a watchdog device. Its cases:
-#               selinux-alone, selinux, itco, i6300esb; in selinux-join the first host is emulated too
+#               selinux-alone, selinux, itco, i6300esb; in selinux-join and pause both hosts are emulated
 #   --vagrant   real Vagrant provisions and drills three containers like Enterprise Linux
 # Debian only, as root. Exit 0: all as promised, 1: not, 2: could not run, 130: interrupted.
 # All runs in network, mount and process namespaces of its own: what is left when they end is the

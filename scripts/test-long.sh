@@ -37,6 +37,7 @@
 #   firewalls             the reading of firewalld, iptables and ufw, against what the kernel does
 #   selinux               emulated hosts that enforce Debian's policy
 #   watchdogs             an emulated host with iTCO, then with i6300esb
+#   paused-guest          two emulated hosts, of which QEMU pauses the active one
 #   deploy                all deployments of the three servers, certbot, and large revisions
 #   interruptions         kill -9 and a full disk at each step of deploy, rollback, join and destroy
 #   documents             the commands of the recipes and the installation page, under systemd
@@ -101,7 +102,7 @@ case ${1:-}/$count in
 esac
 shopt -s nullglob
 all=(sim sim-watch sim-rating sim-days sim-cures sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling upgrade debian-11 debian-12 debian-testing el deploy interruptions
-  ansible selinux watchdogs init init-el servers documents docs keepalived npm-git node-22 node-packaged fuzz sites alarms reference site-files long-faults incurable draining programs firewalls vagrant vagrant-containers)
+  ansible selinux watchdogs paused-guest init init-el servers documents docs keepalived npm-git node-22 node-packaged fuzz sites alarms reference site-files long-faults incurable draining programs firewalls vagrant vagrant-containers)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then
@@ -136,6 +137,7 @@ for name in "$@"; do
     ansible) words=(test:long -- systemd --playbook) ;;
     debian-*) words=(test:long -- systemd --release "${name#debian-}" --with-upgrade) ;;
     selinux) words=(test:long -- guest selinux-join selinux-alone selinux) ;;
+    paused-guest) words=(test:long -- guest pause) ;;
     watchdogs) words=(test:long -- guest itco i6300esb) ;;
     *) words=(test:long -- "$name") ;;
   esac

@@ -1,7 +1,9 @@
 import type { ChildProcess } from "node:child_process";
 import { appendFileSync, readFileSync } from "node:fs";
+import { connect } from "node:net";
 import { cpus } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { monotonicMs, pause } from "../../lab/clock.ts";
 import {
   endChild,
@@ -80,6 +82,7 @@ export class Guest {
         `${KERNEL_WORDS} ${SAVING_WORDS} ${EMULATOR_WORDS} ${slowClockWords(slowness)}`,
       ],
       ...["-serial", `file:${this.#console}`, ...(isTemporary ? ["-snapshot"] : [])],
+      ...["-qmp", `unix:${this.#monitor},server=on,wait=off`],
       ...["-drive", `file=${file(`${this.name}.raw`)},format=raw,if=virtio,cache=unsafe`],
       ...["-netdev", `tap,id=link,ifname=${tap},script=no,downscript=no`],
       ...["-device", `virtio-net-pci,netdev=link,mac=${mac},romfile=`, "-device", "virtio-rng-pci"],
@@ -120,6 +123,22 @@ export class Guest {
     );
   }
 
+  /** Pauses the machine, or lets it go on. Resolves when QEMU has done so. */
+  async control(command: "stop" | "cont"): Promise<void> {
+    const socket = connect(this.#monitor);
+    socket.write(`{"execute":"qmp_capabilities"}\n{"execute":"${command}","id":1}\n`);
+    try {
+      for await (const line of createInterface(socket)) {
+        const answer: { id?: number; error?: unknown } = JSON.parse(line);
+        if (answer.error !== undefined) throw new Error(`${this.name}: ${command}: ${line}`);
+        if (answer.id === 1) return;
+      }
+      throw new Error(`${this.name}: ${command}: QEMU has not answered`);
+    } finally {
+      socket.destroy();
+    }
+  }
+
   /** The end of what the kernel and the emulator have said. */
   lastWords(): string {
     return readFileSync(this.#console, "utf8").slice(-3000);
@@ -128,6 +147,10 @@ export class Guest {
   /** Switches it off. */
   async close(): Promise<void> {
     if (this.#emulator !== null) await endChild(this.#emulator);
+  }
+
+  get #monitor(): string {
+    return join(this.#work, `${this.name}.qmp`);
   }
 
   get #console(): string {

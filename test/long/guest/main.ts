@@ -1,6 +1,6 @@
 /**
- * What needs a kernel of its own: SELinux and watchdog devices. Run by scripts/systemd-drill.sh
- * --guest. Of what is seen the order counts, not the times.
+ * What needs a kernel of its own: SELinux, watchdog devices and a real pause. Run by
+ * scripts/systemd-drill.sh --guest. Of what is seen the order counts, not the times.
  */
 import { parseArgs } from "node:util";
 import { messageOf } from "../../../base/index.ts";
@@ -11,6 +11,7 @@ import { BRIDGE, makeNetwork, NAMES, ROOM_OPTIONS } from "../systemd/two-machine
 import { type Board, Guest } from "./guest.ts";
 import { foundCluster, type GuestPair, type Step } from "./guest-pair.ts";
 import { JOIN_STEPS, type TwoGuests } from "./join-steps.ts";
+import { PAUSE_STEPS } from "./pause-steps.ts";
 import { ALONE_STEPS, SELINUX_STEPS } from "./selinux-steps.ts";
 import { watchdogSteps } from "./watchdog-steps.ts";
 
@@ -21,9 +22,9 @@ const CASES: readonly { name: string; board: Board; steps: readonly Step[] }[] =
   { name: "i6300esb", board: "i6300esb", steps: watchdogSteps("i6300esb") },
 ];
 
-/** This case has two guests of its own, and so runs before the container boots. */
-const JOIN_CASE = "selinux-join";
-const JOIN_GUESTS = { slowness: 15, isTemporary: true };
+/** These cases have two guests of their own, and so run before the container boots. */
+const TWO_GUEST_CASES = { "selinux-join": JOIN_STEPS, pause: PAUSE_STEPS };
+const SLOW_GUESTS = { slowness: 15, isTemporary: true };
 
 const say = (line: string) => process.stdout.write(`${line}\n`);
 
@@ -37,10 +38,14 @@ async function runSteps<Pair>(name: string, pair: Pair, steps: readonly Step<Pai
   }
 }
 
-async function runJoin(pair: TwoGuests): Promise<void> {
+async function runTwoGuests(
+  name: string,
+  pair: TwoGuests,
+  steps: readonly Step<TwoGuests>[],
+): Promise<void> {
   const guests = [pair.peer, pair.guest];
   await Promise.all(guests.map((one) => one.boot("none")));
-  await runSteps(JOIN_CASE, pair, JOIN_STEPS);
+  await runSteps(name, pair, steps);
   await Promise.all(guests.map((one) => one.close()));
 }
 
@@ -57,6 +62,7 @@ async function runCases(pair: GuestPair, cases: typeof CASES): Promise<void> {
 /** What a reader needs after something that was not as promised. */
 async function describe({ peer, guest }: GuestPair | TwoGuests): Promise<void> {
   say(`--- ip1: lbctl status\n${(await peer.run(["lbctl", "status"])).stdout}`);
+  say(`--- ip1: lbctl timeline\n${(await peer.run(["lbctl", "timeline"])).stdout}`);
   say(`--- ip2: console\n${guest.lastWords()}`);
   if (guest.board === null) return;
   const journal = await guest.run(["journalctl", "--lines=60"], { timeoutMs: 60_000 });
@@ -64,7 +70,7 @@ async function describe({ peer, guest }: GuestPair | TwoGuests): Promise<void> {
 }
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: ROOM_OPTIONS });
-const names = [JOIN_CASE, ...CASES.map(({ name }) => name)];
+const names = [...Object.keys(TWO_GUEST_CASES), ...CASES.map(({ name }) => name)];
 const unknown = positionals.find((name) => !names.includes(name));
 if (unknown !== undefined) {
   process.stderr.write(`case "${unknown}": expected one of ${names.join(" ")}\n`);
@@ -76,12 +82,14 @@ const { base, work, group: groupPrefix } = values;
 const room = { base, work, groupPrefix, bridge: BRIDGE, names: NAMES };
 const pair = { peer: new Machine("ip1", room, () => {}), guest: new Guest(work, NAMES[1]) };
 const guests = {
-  peer: new Guest(work, NAMES[0], JOIN_GUESTS),
-  guest: new Guest(work, NAMES[1], JOIN_GUESTS),
+  peer: new Guest(work, NAMES[0], SLOW_GUESTS),
+  guest: new Guest(work, NAMES[1], SLOW_GUESTS),
 };
 try {
   await makeNetwork();
-  if (isWanted(JOIN_CASE)) await runJoin(guests);
+  for (const [name, steps] of Object.entries(TWO_GUEST_CASES)) {
+    if (isWanted(name)) await runTwoGuests(name, guests, steps);
+  }
   if (cases.length > 0) await runCases(pair, cases);
 } catch (error) {
   process.exitCode = 1;
