@@ -249,6 +249,8 @@ export interface ResourceAgentContext {
   readonly isRoutine?: boolean;
   /** For `checkReadiness`: the caller has checked before, so the same files need no new test. */
   readonly isRepeat?: boolean;
+  /** True: this process has written the new files for itself, and nothing changes them. */
+  readonly isStaged?: boolean;
   /** For `checkReadiness`: its last findings with these parameters. Absent: there was no check. */
   readonly foundBefore?: readonly Obstacle[];
   /**

@@ -33,7 +33,7 @@ async function run(): Promise<void> {
   const input = await text(process.stdin);
   if (mode === "stage") {
     const staging = JSON.parse(input);
-    const stage = staging.scope === undefined ? stageAndTest : stageAndSurvey;
+    const stage = staging.isSurvey ? stageAndSurvey : stageAndTest;
     process.stdout.write(await stage(store, host, staging));
   } else if (mode === "acls") process.stdout.write(JSON.stringify(restoreAcls(JSON.parse(input))));
   else if (mode === "restore") {

@@ -84,7 +84,7 @@ export function serverKey({ binary, configFile }: ServerFiles): string {
  * for a minute at most.
  */
 export async function readRunConfig(
-  context: Pick<ResourceAgentContext, "run" | "log" | "clusterMounts"> & {
+  context: Pick<ResourceAgentContext, "run" | "log" | "clusterMounts" | "isStaged"> & {
     readonly timeoutMs?: number;
   },
   settings: ServerFiles,
@@ -94,7 +94,8 @@ export async function readRunConfig(
   const known = cached.get(key);
   if (known !== undefined && isCurrent(known, isRefusalKept)) return known.result;
   // A file that changes meanwhile may differ from what the server has read.
-  const before = { stamps: stampFiles(known?.stamps.keys() ?? []), atMs: Date.now() };
+  const settledAtMs = context.isStaged ? Number.POSITIVE_INFINITY : Date.now() - JUST_BEFORE_MS;
+  const before = { stamps: stampFiles(known?.stamps.keys() ?? []), settledAtMs };
   const command = [settings.binary, "-f", settings.configFile, ...options] as const;
   const ask = (more: readonly string[]) =>
     runCheck(context, [...command, ...more, "-t", ...DUMPS], {
@@ -175,7 +176,7 @@ function keep(
   key: string,
   result: RunConfigResult,
   paths: readonly string[],
-  before: { readonly stamps: FileStamps; readonly atMs: number },
+  before: { readonly stamps: FileStamps; readonly settledAtMs: number },
 ): void {
   if (cached.size >= CACHED_MAX) {
     cached.clear();
@@ -185,7 +186,7 @@ function keep(
   const watched = [...paths, ...paths.map((path) => dirname(path))];
   const stampOf = (path: string): string | null => {
     if (before.stamps.has(path)) return before.stamps.get(path) ?? null;
-    return isOlder(path, before.atMs - JUST_BEFORE_MS) ? stampFile(path) : NOT_STAMPED;
+    return isOlder(path, before.settledAtMs) ? stampFile(path) : NOT_STAMPED;
   };
   const stamps = new Map(watched.map((path) => [path, stampOf(path)]));
   cached.set(key, { result, stamps, atMs: performance.now() });

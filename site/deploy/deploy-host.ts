@@ -334,7 +334,8 @@ const ANSWERS: {
   },
   stage: async (host, { resource, ...staged }) => {
     await fetchRevision(host, staged.to);
-    return host.testStaged(await host.link.describe(resource), staged);
+    const scope = await (await serverOf(host, resource)).readScope(staged.layout);
+    return host.testStaged(await host.link.describe(resource), staged, { scope });
   },
   packages: async (_host, { paths }) => findPackages(paths),
   served: async (host, { resource }) => (await serverOf(host, resource)).readServed(),

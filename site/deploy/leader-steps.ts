@@ -238,7 +238,10 @@ export class Leader {
     const host = this.#host;
     const { resource, wish: request, revision } = plan;
     const own = plan.hosts[node === host.node ? 0 : 1];
-    const served = await ask(host, node, { kind: "served", resource });
+    const [served] = await Promise.all([
+      ask(host, node, { kind: "served", resource }),
+      this.#settle(plan),
+    ]);
     // The leader's files are the new ones, except in a rollback.
     const isRollback = revision.restores !== 0;
     const olds = plan.hosts.slice(isRollback ? 0 : 1);
@@ -252,7 +255,7 @@ export class Leader {
     // A new host's stock ports had no clients. On the leader, another server may have them.
     const probing = planProbes(plan.sparesLeader ? [] : olds, next, plan.wishes, plan.untouched);
     const [fresh, twin] = [ifRuns(plan, node), ifRuns(plan, this.#other(node))];
-    const [former] = await Promise.all([this.#listTrials(plan, next, probing), this.#settle(plan)]);
+    const former = await this.#listTrials(plan, next, probing);
     const findDownBackend = async () =>
       (await findDown(host, own, chooseBackends(olds, next, "old"))).length > 0;
     const isTwinFresh = node !== plan.first;

@@ -86,10 +86,11 @@ export interface HostPlaces {
   readonly closed: readonly string[];
 }
 
-/** Opens a server; throws for a resource that is none. */
+/** Opens a server; throws for a resource that is none. `isStaged`: its files are on overlays. */
 export async function openServer(
   { order, addresses, ignored, clusterMounts = [] }: DeployedServer,
   host: HostPlaces,
+  isStaged = false,
 ) {
   const agent = findServerAgent(renderResourceAgentName(order.agent));
   const contextOf = () => {
@@ -98,7 +99,7 @@ export async function openServer(
     const log = (): void => {};
     const ports = { ...host, addresses: ipCommandTable({ log, signal }), runCommand, log };
     const context = queryContext({ ...order, timeoutMs: TEST_MAX_MS }, ports, signal);
-    return { ...context, comingAddresses: addresses, clusterMounts: () => clusterMounts };
+    return { ...context, isStaged, comingAddresses: addresses, clusterMounts: () => clusterMounts };
   };
   const described = await agent?.describeFiles?.(contextOf());
   if (!agent || !described) throw new Stopped("notServer", order.resource);

@@ -171,7 +171,9 @@ async function findUnseen(host: Host, plan: Plan): Promise<readonly Unseen[]> {
   const hasStandby = hosts.every(({ pid }) => pid !== 0);
   const withheld = hasStandby ? [] : listWithheld(all, pages);
   const serving = hosts.find(({ node, pid }) => node !== first && pid !== 0)?.node ?? null;
-  const answers = await probe(host, serving, { pages, times: 1, gapMs });
+  // These requests only inform the operator's decision. The steps make them again, and report.
+  const asked = plan.wish.isAgreed ? null : serving;
+  const answers = await probe(host, asked, { pages, times: 1, gapMs });
   const trials = pages.map((page, at) => ({
     page,
     before: answers[at] ?? [],

@@ -31,18 +31,19 @@ export async function surveyStaged(
   staged: Asked,
   scope: FileScope,
 ): Promise<StagedSurvey | null> {
-  const answer = await host.testStaged(await host.link.describe(resource), staged, scope);
+  const described = await host.link.describe(resource);
+  const answer = await host.testStaged(described, staged, { scope, isSurvey: true });
   return answer === null ? null : JSON.parse(answer);
 }
 
-/** The child's part, for an `input` with a scope. */
+/** The child's part, for an `input` with `isSurvey`. */
 export async function stageAndSurvey(
   store: RevisionStore,
   places: HostPlaces,
   input: Staging & Asked & { readonly scope: FileScope },
 ): Promise<string> {
   stageFiles(store, places, input);
-  const server = await openServer(input.described, places);
+  const server = await openServer(input.described, places, true);
   return JSON.stringify(await surveyInPlace({ ...places, store }, server, input));
 }
 
@@ -53,17 +54,18 @@ export async function surveyInPlace(
   { described, layout }: { readonly described: DeployedServer; readonly layout: ContentLayout },
 ): Promise<StagedSurvey> {
   const asked = { resource: described.order.resource, names: [], layout };
-  const [problem, survey] = await server.testDuring(async () => {
-    const [scope, source] = [await server.readScope(layout), await server.readSource()];
-    return readSurvey(host, asked, { server, scope, source, addresses: described.addresses });
-  });
+  // This comes first, because httpd's test and the survey both use its result.
+  const [scope, source] = [await server.readScope(layout), await server.readSource()];
+  const [problem, survey] = await server.testDuring(() =>
+    readSurvey(host, asked, { server, scope, source, addresses: described.addresses }),
+  );
   const { served, needs, wanted, used, outside } = survey;
   const isFile = ({ isSingle, kind }: FileEntry): boolean => !!isSingle && kind !== "folder";
   const singles = host.store
     .readFiles(survey.files)
     .flatMap((one) => (isFile(one) ? one.path : []));
   const reading = { served, needs, wanted, used, outside };
-  return { problem, reading, source: await server.readSource(), singles };
+  return { problem, reading, source, singles };
 }
 
 /** The refusal of a host that could test the files only in its live folders. */

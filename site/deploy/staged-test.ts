@@ -29,22 +29,24 @@ export interface Staging extends Staged {
   readonly described: DeployedServer;
   /** The mount namespace of the host, which the child must have left. */
   readonly namespace: string;
+  /** That of this host's present files. Without it, the child has to read them first. */
   readonly scope?: FileScope | undefined;
+  readonly isSurvey?: boolean;
 }
 
 /**
- * The complaint of the server; "": none. With this host's own `scope`, a `StagedSurvey` as JSON.
+ * The complaint of the server; "": none. With `isSurvey`, a `StagedSurvey` as JSON.
  * Null: this host cannot stage files.
  */
 export async function testStaged(
   described: DeployedServer,
   staged: Staged,
-  scope?: FileScope,
+  how: Pick<Staging, "scope" | "isSurvey"> = {},
 ): Promise<string | null> {
   const [program = "", , ...places] = process.argv.slice(1);
   const node = [process.execPath, ...process.execArgv];
   const words = ["--mount", "--propagation=private", ...node, program, "stage", ...places];
-  const input: Staging = { ...staged, described, namespace: readNamespace(), scope };
+  const input: Staging = { ...staged, ...how, described, namespace: readNamespace() };
   const options = { input: JSON.stringify(input), timeout: STAGING_MAX_MS, reject: false };
   const { failed, stdout } = await execa("unshare", words, { ...options, cleanup: false });
   return failed ? null : stdout;
@@ -52,9 +54,9 @@ export async function testStaged(
 
 /** The child's part. It throws wherever the result could differ from that of files in place. */
 export async function stageAndTest(store: RevisionStore, host: HostPlaces, input: Staging) {
-  const server = await openServer(input.described, host);
-  stageFiles(store, host, { ...input, scope: await server.readScope(input.layout) });
-  return server.test();
+  const readScope = async () => (await openServer(input.described, host)).readScope(input.layout);
+  stageFiles(store, host, { ...input, scope: input.scope ?? (await readScope()) });
+  return (await openServer(input.described, host, true)).test();
 }
 
 /** Puts the files on overlays, for this process alone. */

@@ -260,8 +260,8 @@ export class DeployingPair extends SitePair {
       ...{ ...places, peer, store },
       openServer: async () => Object(server),
       // A mock of the overlays: the files are put in place, and taken back.
-      testStaged: async (_described, { from, to, gone, layout }, scope) => {
-        if (scope === undefined || layout === undefined) return this.stagedOn[node];
+      testStaged: async (_described, { from, to, gone, layout }, { scope, isSurvey } = {}) => {
+        if (!isSurvey || scope === undefined || layout === undefined) return this.stagedOn[node];
         if (this.stagedOn[node] !== "") return null;
         const [known, files] = [store.readFiles(from), store.readFiles(to)];
         const putting = { scope, known, keptFolder: null, mayExpose: true };
