@@ -215,7 +215,7 @@ for (const server of ["apache", "haproxy"] as const) {
       }
     });
 
-    test("the state survives a move, a deployment, a reload, a restart and a kill", async () => {
+    test("the state survives a move, deployments, a reload, a restart and a kill", async () => {
       await must(site.first, `lbctl backend disable ${at(8092)}`);
       const pidsOn = (host: Host) =>
         server === "apache" ? httpdPids(host) : pidsOf(host, "haproxy");
@@ -237,6 +237,12 @@ for (const server of ["apache", "haproxy"] as const) {
             `lbctl node standby ${host.name} --wait; lbctl node unstandby ${host.name} --wait`,
           ),
         deployment: (host) => must(host, `echo '# a comment' >>${site.main}; ${DEPLOY}`),
+        "deployment from a folder": (host) =>
+          must(
+            host,
+            `mkdir -p /var/tmp/site; cd /var/tmp/site; cp --parents ${site.tenantFile("t2")} .
+            echo '# from a folder' >>.${site.tenantFile("t2")}; ${DEPLOY} --from . --prune`,
+          ),
         "reload by a signal": (host) => replace(host, () => must(host, `kill ${signal}`)),
         restart: (host) => must(host, "lbctl resource restart webserver --wait"),
         kill: (host) => replace(host, (pids) => pids.map((pid) => killQuietly(pid))),
