@@ -76,6 +76,7 @@ export {
   keepsBrought,
   listLeftOfTarget,
   listSparedPaths,
+  runsProbes,
   withAbilities,
   withMixedTrees,
   withNoteFlags,

@@ -8,7 +8,7 @@ import type { HostContent, LeftContent } from "../site/plan/content-layout.ts";
 
 /** The answer to `list`. Without `hasLayouts`, a leader of 0.9.0 takes content into a revision. */
 export function withAbilities<List extends object>(list: List): List {
-  return { ...list, hasLayouts: true, hasOrigins: true, keepsBrought: true };
+  return { ...list, hasLayouts: true, hasOrigins: true, keepsBrought: true, runsProbes: true };
 }
 
 /** Whether the host that has sent this answer to `list` knows the call `origins`. */
@@ -19,6 +19,11 @@ export function answersOrigins(list: object): boolean {
 /** Whether that host keeps the record of `deploy --from`, which 0.9.0 would sweep away. */
 export function keepsBrought(list: object): boolean {
   return asObject(list)["keepsBrought"] === true;
+}
+
+/** Whether that host knows the parameter `probe_command`. */
+export function runsProbes(list: object): boolean {
+  return asObject(list)["runsProbes"] === true;
 }
 
 /** The content of a plan. A follower of 0.9.0 has a second flag for the files of packages. */

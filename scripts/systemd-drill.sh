@@ -241,6 +241,14 @@ fetch_server() {
   fi >"$work/log" 2>&1 || { tail -n 20 "$work/log" >&2; fail "$server could not be fetched"; }
 }
 
+# provide PACKAGE: puts it, and what it needs, where the hosts can install it.
+provide() {
+  local server=$1
+  make_once "$tree-$server" fetch_server
+  mkdir -p "$work/packages/servers"
+  cp -aT "$tree-$server" "$work/packages/servers/$server"
+}
+
 # Whether this run has that case of --init. Without the name of a case it has all.
 has_init_case() {
   local names
@@ -298,10 +306,10 @@ if [ "$installed" = yes ]; then
   if ! has_node; then bash scripts/package-node.sh "$work/packages" deb; fi
   for server in caddy traefik varnish lighttpd squid stunnel4 pgbouncer dnsmasq unbound; do
     has_init_case "\(unit\|released\|table\)-$server[-.0-9]*" || has_init_case table || continue
-    make_once "$tree-$server" fetch_server
-    mkdir -p "$work/packages/servers"
-    cp -a "$tree-$server" "$work/packages/servers/$server"
+    provide "$server"
   done
+  if has_init_case probe-command; then provide dnsmasq; provide bind9-dnsutils; fi
+  if has_init_case copy-uploads; then provide rsync; fi
   # An older package may have the same name as ours, so it has a folder of its own.
   if [ "$upgrade" = yes ]; then cp -a "$built-last-release" "$work/packages/released"; fi
   if [ -n "$older" ]; then install -D -m 644 -t "$work/packages/released" "$older"; fi

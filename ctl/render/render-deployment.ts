@@ -109,6 +109,7 @@ const DOUBTFUL: readonly StopCode[] = [
   "memberDown",
   "pageBroken",
   "pageGone",
+  "probeFailed",
 ];
 
 /** The cause, and what to do. */
@@ -256,6 +257,13 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
   memberDown: (stop) => [renderWorse(stop)],
   pageBroken: (stop) => [renderWorse(stop)],
   pageGone: (stop) => [renderWorse(stop)],
+  noProbe: ({ node, subject }) => [
+    `${node} cannot run probe_command ${subject}.`,
+    "Install the program there, or correct the parameter.",
+  ],
+  probeFailed: ({ node, subject }) => [
+    `probe_command fails with the new files on ${node}: ${subject}.`,
+  ],
   peerLost: ({ node }) => [`Contact with ${node} was lost.`],
   interrupted: ({ node }) => [`The deployment was interrupted on ${node}.`],
   cancelled: () => ["The command was cancelled."],
@@ -282,6 +290,7 @@ const NOTES: Readonly<Record<StepNote["code"], (value: string) => string>> = {
   compared: (count) => `pages compared before and after: ${count}`,
   unasked: (count) => `pages that could not be compared here: ${count}`,
   portsOpen: () => "its ports are open; it has no page, so no answer was compared",
+  probed: () => "probe_command has passed",
   draining: (count) => `connections left: ${count}`,
   handedOver: () => "has taken the address, and serves the clients",
   stays: (why) => `keeps the address: ${why}`,

@@ -14,6 +14,8 @@ export interface ServerFiles {
    * has this: a start or a reload is its test.
    */
   readonly readErrors?: (sinceWallMs: number) => Promise<string>;
+  /** Runs the operator's `probe_command`. Absent: there is none. */
+  readonly probe?: () => Promise<ProbeResult>;
   /** True if a document root that does not exist is a typo which no other check would find. */
   readonly needsRoots?: boolean;
   /** Only a server that is known as a unit has this. */
@@ -24,6 +26,13 @@ export interface ServerFiles {
   readonly listPaths: () => Promise<readonly SitePath[] | null>;
   /** Null: the server refuses its files. */
   readonly readNeeds: () => Promise<ServerNeeds | null>;
+}
+
+/** The end of a `probe_command`. `silent`: it has succeeded without output. */
+export interface ProbeResult {
+  readonly outcome: "answered" | "silent" | "failed" | "notRun";
+  /** The name of the program, with its complaint if it has one. */
+  readonly text: string;
 }
 
 /** The facts that tell a server's data from its other files. */

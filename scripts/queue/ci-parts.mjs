@@ -76,6 +76,7 @@ export function ciParts(work) {
     onSystemd("first-guide", 650, "--release el first-guide unit-agent"),
     onSystemd("life", 290, "--init life-nginx certbot"),
     onSystemd("any-server", 130, "--init unit-caddy table-caddy --steps recipe"),
+    onSystemd("recipes", 300, "--init copy-uploads probe-command"),
     onSystemd("released-pairs", 300, `--init ${STORED_PAIRS.join(" ")}`),
     onSystemd("guide", 360, "--release el --guide"),
     onSystemd("guide-debian", 240, "--guide"),

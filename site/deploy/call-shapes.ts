@@ -121,6 +121,7 @@ const SHAPES = {
     list(nullable(object({ outcome: TEXT }))),
   ],
   checks: [OF_RESOURCE, mapOf(WORD)],
+  probe: [OF_RESOURCE, nullable(object({ outcome: WORD, text: TEXT }))],
   names: [object({ names: TEXTS }), list(FLAG)],
   members: [object({ members: list(object(PLACE)) }), TEXTS],
   read: [object({ digests: TEXTS, from: COUNT }), object({ parts: TEXTS, isCut: FLAG })],

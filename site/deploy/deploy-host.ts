@@ -27,7 +27,10 @@ import { countTransfer } from "../../proto/transfer-file.ts";
 import type { BackendStates } from "../../resource-agents/backend-states.ts";
 import type { ServedParts } from "../../resource-agents/contract.ts";
 import { isCostlyToTest } from "../../resource-agents/server-process/passed-tests.ts";
-import type { ServerNeeds } from "../../resource-agents/server-process/server-files.ts";
+import type {
+  ProbeResult,
+  ServerNeeds,
+} from "../../resource-agents/server-process/server-files.ts";
 import {
   LOADED_ROLES,
   pathsOf,
@@ -157,6 +160,8 @@ export interface Plan {
     /** True: a host reports the paths that it leaves, in the notes `skipped` and `packaged`. */
     readonly reportsSkipped: boolean;
   };
+  /** Present if the server has a `probe_command`. `hadOutput`: before the change. */
+  readonly probe?: { readonly hadOutput: boolean };
   /** The sites whose pages are not compared, because only the content of others changes. */
   readonly untouched?: readonly string[];
   /**
@@ -242,6 +247,8 @@ export interface Requests {
     PageAnswer[],
   ];
   readonly checks: [{ readonly resource: string }, BackendStates["checks"]];
+  /** Null: the server has no `probe_command`. */
+  readonly probe: [{ readonly resource: string }, ProbeResult | null];
   readonly names: [{ readonly names: readonly string[] }, boolean[]];
   readonly members: [{ readonly members: readonly Backend[] }, string[]];
   /** Objects in order as base64, the first from a byte on. `isCut`: the last one goes on. */
@@ -352,6 +359,7 @@ const ANSWERS: {
   pages: ({ link }, { pages, gapMs = 0, masked }) =>
     link.whileProbing(() => probePages(pages, gapMs, masked)),
   checks: async (host, { resource }) => (await serverOf(host, resource)).readChecks(),
+  probe: async (host, { resource }) => (await serverOf(host, resource)).runProbe(),
   names: (_host, { names }) => resolveNames(names),
   members: (_host, { members }) => probeBackends(members),
   read: async ({ store, runFolder }, { digests, from }) => {

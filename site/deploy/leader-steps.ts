@@ -25,6 +25,7 @@ import { Stopped } from "../files/stopped.ts";
 import { ask, type Host, type Plan } from "./deploy-host.ts";
 import { canEject, listWithheld, mayRequest, tryOnStandby } from "./ejecting-pages.ts";
 import type { StepContext } from "./host-steps.ts";
+import { tryProbeCommand } from "./probe-command.ts";
 import {
   awaitChecks,
   chooseBackends,
@@ -293,8 +294,15 @@ export class Leader {
     ];
     const seen = former.filter(({ page }) => !missed.has(keyOf(page)));
     const count = seen.filter(({ page }) => page.speaks !== "tcp").length;
-    if (seen.length > 0) note(count > 0 ? "compared" : "portsOpen", count, node);
+    if (count > 0) note("compared", count, node);
+    else if (seen.length > 0 && plan.probe === undefined) note("portsOpen", count, node);
     if (unseen.length > 0 && fresh !== null) note("unasked", unseen.length, node);
+    if (plan.probe === undefined) return;
+    // The deployment may have started a server that did not run before.
+    if (fresh === null && (await ask(host, node, { kind: "outline", resource })).pid === 0) return;
+    const failure = await tryProbeCommand(host, plan, node);
+    if (failure === null) note("probed", "", node);
+    else await this.#judge(request.isForced, [failure]);
   }
 
   async #settle({ resource }: Plan): Promise<void> {

@@ -47,7 +47,10 @@ import type {
 } from "../../resource-agents/contract.ts";
 import { findServerAgent } from "../../resource-agents/index.ts";
 import { findReloadLosses, keepRuntime } from "../../resource-agents/reload-losses.ts";
-import type { ServerFiles } from "../../resource-agents/server-process/server-files.ts";
+import type {
+  ProbeResult,
+  ServerFiles,
+} from "../../resource-agents/server-process/server-files.ts";
 import { pathsOf, type SitePath } from "../../resource-agents/server-process/site-path.ts";
 import { Stopped } from "../files/stopped.ts";
 import {
@@ -146,6 +149,11 @@ export async function openServer(
     /** The same while this process does other work, which begins once the test is under way. */
     testDuring: <Result>(work: () => Promise<Result>) =>
       Promise.all([test(), nextTurn().then(work)]),
+    runProbe: async (): Promise<ProbeResult | null> => {
+      const result = await described.probe?.();
+      const secrets = secretValues(order.parameters, []);
+      return result ? { ...result, text: reasonLine(withoutSecrets(result.text, secrets)) } : null;
+    },
     readServed: () => readServed(agent, contextOf(), described),
     findReloadLosses: () => findReloadLosses(agent, contextOf()),
     keepRuntime: <Result>(names: readonly string[], reload: () => Promise<Result>) =>

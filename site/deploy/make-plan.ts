@@ -52,6 +52,7 @@ import { readBrought } from "./from-folder.ts";
 import { findOutdated } from "./joining-host.ts";
 import { listObjections, nameWays, tryAhead } from "./look-ahead.ts";
 import { findNewRoots, findSharedRoots } from "./new-roots.ts";
+import { planProbeCommand } from "./probe-command.ts";
 import { chooseBackends, planProbes, probeFormer, runTrials } from "./probes.ts";
 import { showChanges, showPlan } from "./show-plan.ts";
 import {
@@ -117,11 +118,14 @@ export async function makePlan(given: Host, request: DeployRequest) {
   );
   const code = listCodeChanges(found.pair.content, content.patch);
   const method = await chooseMethod(host, { ...found, cluster, request, hosts, stale, code });
+  const probe =
+    server.probe && (await planProbeCommand(host, { ...request, resource }, found.lists[0]));
   const plan: Plan = {
     ...{ resource, inForce: found.inForce, gone, hosts, first, ...method, ...listed },
     sparesLeader: isCopy && first !== node && !request.isRestart && files === here.files,
     ...{ wish: request, wishes: listRequests(request, cluster) },
     content: content.planned,
+    ...(probe && { probe }),
     ...(code.length > 0 && { code: code.slice(0, NAMED_MAX) }),
     ...(isEqual && stale.length === 0 && { untouched: listUntouched(found, request) }),
     ...(found.pair.isHandedIn && { handedIn: { added: listAdded(found) } }),

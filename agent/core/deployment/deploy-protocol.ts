@@ -232,6 +232,7 @@ export interface StepNote {
     | "compared"
     | "unasked"
     | "portsOpen"
+    | "probed"
     | "draining"
     | "handedOver"
     | "stays"

@@ -43,6 +43,8 @@ export type StopCode =
   | "memberDown"
   | "pageBroken"
   | "pageGone"
+  | "noProbe"
+  | "probeFailed"
   | "peerLost"
   | "interrupted"
   | "cancelled";

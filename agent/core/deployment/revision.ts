@@ -293,7 +293,7 @@ const DRAFTS_MAX = 30;
 /** Stops that say that the edit itself is bad, and not that the other host lacks something. */
 const BLAMING: readonly StopCode[] = [
   ...(["undefinedName", "doubledName", "noName", "memberDown"] as const),
-  ...(["loadFailed", "pageBroken", "pageGone"] as const),
+  ...(["loadFailed", "pageBroken", "pageGone", "probeFailed"] as const),
 ];
 
 /** An edit that was taken back. */

@@ -26,6 +26,7 @@ import { type ServerFiles, toNeededPaths } from "../../server-process/server-fil
 import { pathsOf } from "../../server-process/site-path.ts";
 import { checkFiles } from "./check-files.ts";
 import { ageOf, type UnitServer } from "./control-server.ts";
+import { probeServer } from "./probe-server.ts";
 import { pickErrors, readJournal } from "./server-words.ts";
 import type { UnitSettings } from "./settings.ts";
 import {
@@ -140,6 +141,10 @@ export async function describeFiles(server: UnitServer): Promise<ServerFiles> {
     isReadAtStart: (path) =>
       unitFiles.includes(path) || OF_SYSTEMD.test(path) || (restarts && !isPage(path)),
     readErrors: async (sinceWallMs) => pickErrors(await readJournal(context, unit, sinceWallMs)),
+    ...(facts !== null &&
+      settings.probeCommand.length > 0 && {
+        probe: () => probeServer(context, facts, settings.probeCommand),
+      }),
     listPaths,
     needsRoots: restarts && settings.pages.length === 0,
     readWriter: () => readWriter(facts, settings),

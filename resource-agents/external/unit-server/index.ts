@@ -31,7 +31,13 @@ import { hasDeployedUnit } from "./unit-paths.ts";
 /** systemd's default limit for a stop. How long this server needs is not known. */
 const STOP_MAX_MS = 90_000;
 /** Parameters that would be ignored in silence on a plain unit. */
-const ONLY_FOR_SERVERS = ["check_command", "pages", "deploy_include", "deploy_restart"];
+const ONLY_FOR_SERVERS = [
+  "check_command",
+  "probe_command",
+  "pages",
+  "deploy_include",
+  "deploy_restart",
+];
 
 /** The agent of a service. */
 export function unitServerAgent(name: string): ResourceAgent {

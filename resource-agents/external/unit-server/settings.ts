@@ -34,6 +34,12 @@ export const SERVER_PARAMETERS: readonly ResourceAgentParameter[] = [
       "A program and its arguments, run as the unit's user and without a shell. Any exit status " +
       "but 0 stops a deployment or a reload, and makes a standby not ready.",
   }),
+  describeParameter("probe_command", "Queries it as a client", {
+    longDescription:
+      "A program and its arguments, such as dig, that a deployment runs on each host once the " +
+      "server has the new files. It runs as the unit's user and without a shell. It has to exit " +
+      "with 0, and to print something if it did so before the change.",
+  }),
   describeParameter("deploy_restart", "A deployment restarts it", {
     type: "boolean",
     longDescription:
@@ -55,6 +61,7 @@ export interface UnitSettings {
   readonly config: readonly string[];
   readonly pages: readonly UnitPage[];
   readonly checkCommand: readonly string[];
+  readonly probeCommand: readonly string[];
   readonly included: readonly string[];
   /** Null: `deploy_restart` is not set. */
   readonly restarts: boolean | null;
@@ -78,15 +85,21 @@ export function readSettings(context: ParameterSource): UnitSettings {
     const page = parsePage(word);
     return page !== null && ports.includes(page.port) ? page : null;
   });
-  const command = context.parameters["check_command"] ?? "";
-  if (/["']/.test(command.replace(/"[^"]*"|'[^']*'/g, ""))) {
-    reading.problems.push(`check_command "${command}": expected each quote to be closed`);
-  }
-  const checkCommand = readWords(reading, "check_command");
+  const checkCommand = readCommand(reading, "check_command");
+  const probeCommand = readCommand(reading, "probe_command");
   const included = readWords(reading, "deploy_include");
   const isChosen = Boolean(context.parameters["deploy_restart"]);
   const restarts = isChosen ? readFlag(reading, "deploy_restart") : null;
-  return { ports, config, pages, checkCommand, included, restarts, problems: reading.problems };
+  const { problems } = reading;
+  return { ports, config, pages, checkCommand, probeCommand, included, restarts, problems };
+}
+
+function readCommand(reading: Reading, name: string): readonly string[] {
+  const command = reading.context.parameters[name] ?? "";
+  if (/["']/.test(command.replace(/"[^"]*"|'[^']*'/g, ""))) {
+    reading.problems.push(`${name} "${command}": expected each quote to be closed`);
+  }
+  return readWords(reading, name);
 }
 
 function parsePort(word: string): number | null {

@@ -9,9 +9,11 @@ import { Machine } from "../machine.ts";
 import { BRIDGE, makeNetwork, NAMES, ROOM_OPTIONS } from "../two-machines.ts";
 import { endClients, startBackend } from "./balancers.ts";
 import { CERTBOT_CASES } from "./certbot-cases.ts";
+import { COPY_UPLOADS } from "./copy-uploads.ts";
 import { HOST_CASES } from "./host-cases.ts";
 import { INIT_CASES, type InitCase } from "./init-cases.ts";
 import { LIFE_CASES } from "./life-cases.ts";
+import { PROBE_COMMAND } from "./probe-command.ts";
 import { RELEASED_CASES } from "./released-cases.ts";
 import { RESTORE_CASES } from "./restore-cases.ts";
 import { SECOND_JOIN } from "./second-join.ts";
@@ -44,7 +46,15 @@ const CASES = [
   ...HOST_CASES,
   ...(values.el
     ? []
-    : [...CERTBOT_CASES, SECOND_JOIN, ...listUnitCases(steps), ...TABLE_CASES, ...RELEASED_CASES]),
+    : [
+        ...CERTBOT_CASES,
+        SECOND_JOIN,
+        COPY_UPLOADS,
+        PROBE_COMMAND,
+        ...listUnitCases(steps),
+        ...TABLE_CASES,
+        ...RELEASED_CASES,
+      ]),
 ];
 const names = CASES.map(({ name }) => name);
 const chosen = positionals.flatMap((word) =>

@@ -74,7 +74,7 @@ async function live(hosts: Hosts, row: Row): Promise<string> {
   return `${seconds}; 0 of ${served} requests failed`;
 }
 
-async function setUp({ ip1, both }: Hosts, row: Row): Promise<void> {
+export async function setUp({ ip1, both }: Hosts, row: Row): Promise<void> {
   await Promise.all(both.map((one) => one.must(["sh", "-ec", row.install])));
   for (const [path, input] of Object.entries(row.files))
     await ip1.must(["sh", "-c", 'mkdir -p "${0%/*}" && cat >"$0"', path], { input });
@@ -83,7 +83,7 @@ async function setUp({ ip1, both }: Hosts, row: Row): Promise<void> {
   await until("the single server serves", LIMIT_MS, async () => (await row.ask(FIRST)) === "one");
 }
 
-async function expectRelease(hosts: Hosts, { ask }: Row, release: string): Promise<void> {
+export async function expectRelease(hosts: Hosts, { ask }: Row, release: string): Promise<void> {
   for (const host of [FIRST, SECOND, VIRTUAL_IP]) assert.equal(await ask(host), release, host);
   await untilReady(hosts);
 }
@@ -150,7 +150,7 @@ async function changeWhileWriting(hosts: Hosts, row: Row): Promise<string> {
 }
 
 /** Asks again and again. The returned function ends that, and gives the counts. */
-function keepAsking(ask: Client, host: string) {
+export function keepAsking(ask: Client, host: string) {
   const counts: { served: number; readonly faults: string[] } = { served: 0, faults: [] };
   const stop = new AbortController();
   const asking = (async () => {

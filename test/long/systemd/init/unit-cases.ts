@@ -93,7 +93,7 @@ async function live(hosts: Hosts, server: OtherServer, steps: readonly string[])
   }
 }
 
-function commandsOf(title: string): readonly string[] {
+export function commandsOf(title: string): readonly string[] {
   const [section] = readDocument(readFileSync(RECIPE, "utf8"), title);
   assert.ok(section !== undefined, `${RECIPE} has commands in "${title}"`);
   return section.commands.map(({ text }) => text);
