@@ -5,6 +5,7 @@ import { ClientCounter } from "./client-counter.ts";
 const PAGES = [
   { site: "", path: "/", log: "log" },
   { site: "", path: "/login", log: "log", spacingMs: 6000 },
+  { site: "", path: "/app/", log: "log", group: "app" },
 ];
 const SERVER = {
   ...{ resource: "web", pid: null, groups: [] },
@@ -50,6 +51,22 @@ suite("an error in the log", () => {
     ["without an address", "counts", "0  /x 500"],
   ] as const) {
     test(`${name}: ${verdict}`, () => assert.equal(play(...lines).verdict, verdict));
+  }
+});
+
+suite("a cancelled request counts as a failure", () => {
+  for (const [name, cancelled, ...before] of [
+    ["of a new address", 1],
+    ["of a user who was served, and is redirected to the login", 1, "200", "302", "302", "302"],
+    ["of a visitor who waits after each redirect", 1, "302", "499", "302"],
+    ["not of a crawler that is mostly redirected", 0, "302", "302", "499", "302"],
+    ["not of one that is mostly refused", 0, "403", "403"],
+  ] as const) {
+    test(name, () => {
+      const { counter } = play(...before.map((status) => `0 a /app/1 ${status}`));
+      counter.countLine("log", { client: "a", path: "/app/2", status: "499", method: "GET" }, 1);
+      assert.equal(counter.closeInterval().parts[0]?.proxied?.cancelled ?? 0, cancelled);
+    });
   }
 });
 

@@ -11,7 +11,7 @@ import {
   type TrafficSample,
 } from "../../core/service-watch/index.ts";
 import { ErrorSpread } from "./error-spread.ts";
-import { isCheapStatus, isStaticBackend, isStaticPath } from "./static-files.ts";
+import { isCheapStatus, isStaticBackend, isStaticPath, isSuccess } from "./static-files.ts";
 
 const LOGS_MAX = 64;
 const CLIENT_MAX_CHARACTERS = 128;
@@ -187,7 +187,7 @@ export class ClientCounter {
     if (!(isProxied || (this.#hasOtherBackends && !isStatic))) return;
     const { proxied } = this.#tally.partOf(part);
     if (isSuccess(status)) proxied.good += weight;
-    if (status === CANCELLED) proxied.cancelled += weight;
+    if (status === CANCELLED && this.#spread.noteCancelled(client)) proxied.cancelled += weight;
     if (status < 500) return;
     const wasServed = client !== "" && this.#spread.wasServed(client);
     if (wasServed || verdict === "counts") proxied.errors += weight;
@@ -288,10 +288,6 @@ export class ClientCounter {
     this.#lastGrowth = most;
     return grown;
   }
-}
-
-function isSuccess(status: number): boolean {
-  return (status >= 200 && status < 300) || status === 304;
 }
 
 function hasOtherBackends(server: KnownServer): boolean {

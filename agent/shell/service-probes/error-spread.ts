@@ -3,6 +3,7 @@
  * addresses, and checksums of paths, in memory. None of them leaves it.
  */
 import { type ErrorVerdict, judgeError, WITNESSES } from "../../core/service-watch/index.ts";
+import { isSuccess } from "./static-files.ts";
 
 /** For pages and for static files each, so that files cannot displace the pages. */
 const PATHS_MAX = 256;
@@ -28,6 +29,8 @@ interface Client {
   /** Its successes, less the requests that the server has rejected. */
   balance: number;
   wasServed: boolean;
+  /** Its redirects and rejections, less its cancelled requests; null: it has had a real answer. */
+  turnedAway: number | null;
   /** The last time at which a rate limit has let it through. */
   admittedAtMs: number;
 }
@@ -59,6 +62,17 @@ export class ErrorSpread {
     const verdict = request.status < 500 ? "counts" : this.#judge(request, known.has(page), nowMs);
     this.#noteClient(request, verdict, nowMs);
     return verdict;
+  }
+
+  /**
+   * Takes a cancelled request. False if its address gets only redirects and rejections, and more of
+   * them than it cancels. That is an impatient crawler at a login, and no user who waits.
+   */
+  noteCancelled(client: string): boolean {
+    const known = this.#clients.get(client);
+    if (client === "" || !known?.turnedAway) return true;
+    known.turnedAway -= 1;
+    return known.turnedAway === 0;
   }
 
   /** True if an address has had a success, and is no scanner or guesser. */
@@ -103,6 +117,8 @@ export class ErrorSpread {
     const isRejected = verdict === "limited" || (status >= 400 && status < 500);
     if (spacingMs > 0 && status !== 503) known.admittedAtMs = nowMs;
     if (isRejected) known.balance -= 1;
+    if (isSuccess(status)) known.turnedAway = null;
+    else if (status < 500 && known.turnedAway !== null) known.turnedAway += 1;
     if (status >= 400) return;
     known.balance += 1;
     known.wasServed = true;
@@ -115,7 +131,7 @@ export class ErrorSpread {
   #addClient(client: string): Client {
     const [oldest = ""] = this.#clients.keys();
     if (this.#clients.size >= CLIENTS_MAX) this.#clients.delete(oldest);
-    const fresh = { balance: 0, wasServed: false, admittedAtMs: NEVER };
+    const fresh = { balance: 0, wasServed: false, turnedAway: 0, admittedAtMs: NEVER };
     this.#clients.set(copy(client), fresh);
     return fresh;
   }

@@ -24,3 +24,8 @@ export function isStaticBackend(name: string): boolean {
 export function isCheapStatus(status: number): boolean {
   return status === 301 || status === 308 || (status >= 400 && status < 500);
 }
+
+/** True if the client has got what it asked for, which a redirect is not. */
+export function isSuccess(status: number): boolean {
+  return (status >= 200 && status < 300) || status === 304;
+}

@@ -37,12 +37,14 @@ const HEALTHY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
   "a root that is slow now and then": [200001, 917811],
   "impatient clicks on a busy site": [914697],
   "closed tabs, and polls that are cancelled in a lull": [914241, 914598],
+  "impatient crawlers that a login refuses": [952074],
 };
 const FAULTY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
   "a certificate in front of a backend that refuses probes": [1103],
   "the database behind a gateway, beside retired backends": [1108, 1132],
   "the database behind a login, on HAProxy and on a quiet site": [1148, 1194],
   "one host, in a night with streams and uploads": [1192],
+  "both hosts, after impatient crawlers that a login redirects": [951111],
 };
 
 /** These tests run at the lowest priority, so they may have to wait for all others. */
