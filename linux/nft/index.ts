@@ -44,8 +44,8 @@ export {
 } from "./tunnel-rules.ts";
 export {
   type CountedPlaces,
-  KNOCK_PORTS,
   renderWatch,
   SOURCES_MAX,
+  SYN_PROBE_PORTS,
   WATCH_TABLE,
 } from "./watch-rules.ts";

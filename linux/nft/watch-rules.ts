@@ -4,8 +4,8 @@ import type { Ruleset } from "./run-nft.ts";
 
 /** The table of `renderWatch`. */
 export const WATCH_TABLE = "inet lb_cluster_watch";
-/** Source ports of knocks. No service is assigned to them, and the kernel never hands them out. */
-export const KNOCK_PORTS = { first: 288, count: 20 } as const;
+/** Source ports of SYN probes. No service has them, and the kernel never hands them out. */
+export const SYN_PROBE_PORTS = { first: 288, count: 20 } as const;
 /** Most client addresses that are told apart. */
 export const SOURCES_MAX = 64;
 
@@ -38,7 +38,7 @@ export function renderWatch(places: CountedPlaces): Ruleset {
     COUNTED.filter((one) => one.way === way).map(
       ({ name, flags }) => `tcp flags & (fin|syn|rst|psh|ack) == ${flags} goto ${name}`,
     );
-  const { first, count } = KNOCK_PORTS;
+  const { first, count } = SYN_PROBE_PORTS;
   const lines = [
     ...COUNTED.flatMap((counted) => {
       const parts = FAMILIES.flatMap((ip) => renderCounts(counted, ip, places));
@@ -51,7 +51,7 @@ export function renderWatch(places: CountedPlaces): Ruleset {
     "tcp flags & (fin|rst|psh) == 0 iif != lo goto inbound; }",
     "chain leaving { type filter hook postrouting priority 500;",
     "tcp flags & syn == syn oif != lo goto outbound; }",
-    "chain knocks { type filter hook output priority -500;",
+    "chain syn_probes { type filter hook output priority -500;",
     `tcp sport ${first}-${first + count - 1} tcp flags & (syn | rst) == 0 drop; }`,
   ];
   return { table: WATCH_TABLE, lines };

@@ -41,7 +41,7 @@ export const LANES = {
   /** Few enough for a firewall that limits the connections of each source. */
   way: { batch: 2, ms: 10_000, servedMs: 10_000 },
   /** Connections that are never completed cost two processes, however many they are. */
-  knock: { batch: 8, ms: 30_000, servedMs: 30_000 },
+  syn: { batch: 8, ms: 30_000, servedMs: 30_000 },
   gateway: { batch: 2, ms: 15_000, servedMs: 60_000 },
 } as const;
 
@@ -200,7 +200,7 @@ function listGroups(server: Server, addresses: readonly Address[]): readonly Pro
     const logged = [...new Set(counted.filter((part) => part !== null))];
     const parts = counters?.kind === "socket" ? [name] : logged.length > 0 ? logged : null;
     const isMain = mains.includes(name) || (at === 0 && !mains.some(Boolean));
-    const more = { lane: speaks === "tcp" ? "knock" : "members", isMain, parts } as const;
+    const more = { lane: speaks === "tcp" ? "syn" : "members", isMain, parts } as const;
     return toProbe({ kind: "members", resource, name, port: 0 }, { kind: "members", group }, more);
   });
 }
@@ -226,7 +226,7 @@ function listPages(server: Server, { addresses, paths, skipped }: ProbeContext):
       const part = partOf(server, findAbove(listener, page) ?? page);
       // Each probe of a limited path takes from what its clients may use.
       const isRoutine = page.isChosen || (page.path === "/" && (rank === 0 || !page.spacingMs));
-      const lane = speaks === "tcp" ? "knock" : isRoutine ? "page" : null;
+      const lane = speaks === "tcp" ? "syn" : isRoutine ? "page" : null;
       const more = { lane, isMain: rank === 0 || page === main, ...findShared(page) } as const;
       const subject = { kind: "page", resource: server.resource, name, port } as const;
       const { isCached: _, ...plain } = page;
@@ -330,7 +330,7 @@ function listWays(server: Server, addresses: readonly Address[]): readonly Probe
     const isAtAddress = address.holder === "there" && address.via === undefined;
     const mustListen = isAtAddress || (runsThere && isWildcard(listener.host));
     const ways = toWays(address, { ...listener, resource }, mustListen);
-    // Each address costs an ARP request, so a batch of knocks has only one.
+    // Each address costs an ARP request, so a batch of SYN probes has only one.
     const isFurther = isAtAddress && address !== addresses.find((one) => one.holder === "there");
     return isFurther ? ways.map((one) => ({ ...one, lane: "way" as const })) : ways;
   });
@@ -346,7 +346,7 @@ function toWays(
   const ip = holder === "here" || via !== undefined ? peerIp : name;
   const means = { kind: "way", ip, peerIp, nic, speaks, mustListen } as const;
   const kind = holder === "here" ? "wayBack" : "wayIn";
-  const way = toProbe({ ...subject, kind }, means, { lane: speaks === "tcp" ? "knock" : "way" });
+  const way = toProbe({ ...subject, kind }, means, { lane: speaks === "tcp" ? "syn" : "way" });
   return [
     ...(peerIp === "" || holder === null ? [] : [way]),
     ...(holder === "here" ? [toProbe({ ...subject, kind: "clients" }, { kind: "clients" })] : []),

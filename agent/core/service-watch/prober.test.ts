@@ -967,7 +967,7 @@ test("one test for packet loss may be passed by luck, and clears no host", () =>
   assert.deepEqual(details, [""]);
 });
 
-test("a batch of knocks goes to one virtual IP, because each costs an ARP request", () => {
+test("a batch of SYN probes goes to one virtual IP, because each costs an ARP request", () => {
   const addresses = Array.from({ length: 20 }, (_, at) => {
     return { ip: `192.0.2.${100 + at}`, nic: "", holder: "there", peerIp: "192.0.2.19" } as const;
   });
@@ -976,6 +976,6 @@ test("a batch of knocks goes to one virtual IP, because each costs an ARP reques
     ({ subject }) => subject.kind === "wayIn",
   );
   const namesOf = (probes: readonly Probe[]) => new Set(probes.map(({ subject }) => subject.name));
-  assert.deepEqual([...namesOf(ways.filter(({ lane }) => lane === "knock"))], ["192.0.2.100"]);
+  assert.deepEqual([...namesOf(ways.filter(({ lane }) => lane === "syn"))], ["192.0.2.100"]);
   assert.equal(namesOf(ways.filter(({ lane }) => lane !== null)).size, 20);
 });

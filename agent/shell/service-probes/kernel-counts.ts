@@ -10,7 +10,7 @@ import type { PortCount } from "../../core/service-watch/index.ts";
 import { CountingTable, parseElements } from "../counting-table.ts";
 import type { SourceCounts } from "./shut-out-clients.ts";
 
-export { type CountedPlaces, KNOCK_PORTS } from "../../../linux/nft/index.ts";
+export { type CountedPlaces, SYN_PROBE_PORTS } from "../../../linux/nft/index.ts";
 
 /** A short connection through a gateway, or to a container, has about this many packets. */
 const PACKETS_PER_CONNECTION = 10;
@@ -87,8 +87,8 @@ export interface TableCounts {
 
 /**
  * The table, which exists only while it is needed. It counts before and after all other rules. Its
- * one verdict is for knocks: it drops their last packet of the handshake, so that the other side
- * never accepts a connection.
+ * one verdict is for SYN probes: it drops their last packet of the handshake, so that the other
+ * side never accepts a connection.
  */
 export class WatchTable {
   readonly #table: CountingTable;

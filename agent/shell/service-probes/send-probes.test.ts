@@ -138,7 +138,7 @@ test("routine probes of eight virtual IPs make the kernel ask for two", async ()
   };
   const send = (ip: string, isClose: boolean) => {
     const probe: Probe = {
-      ...{ key: ip, lane: "knock", isMain: false, parts: null },
+      ...{ key: ip, lane: "syn", isMain: false, parts: null },
       subject: { kind: "wayIn", resource: "web", name: ip, port: 3306 },
       means: { kind: "way", ip, peerIp: "192.0.2.19", nic: "", speaks: "tcp", mustListen: true },
     };

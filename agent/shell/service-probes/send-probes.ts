@@ -30,7 +30,7 @@ import { isAwaited, isNearLimit } from "./backend-connections.ts";
 import { BodyProbe, type PageReply } from "./body-probe.ts";
 import { NOT_FOUND } from "./client-counter.ts";
 import { type ClientRecords, findExcuse, readVerdict } from "./client-records.ts";
-import { KNOCK_PORTS, type TableCounts } from "./kernel-counts.ts";
+import { SYN_PROBE_PORTS, type TableCounts } from "./kernel-counts.ts";
 import { probeFolder, WorkerLives } from "./local-faults.ts";
 
 /** The padding fills more than one packet, and is far below the limits of servers. */
@@ -75,14 +75,14 @@ export interface SenderPorts {
 /** Sends one probe as often as it is ordered, and remembers what it needs between two. */
 export type Sender = (order: ProbeOrder) => Promise<Reply | null>;
 
-let knocks = 0;
+let synProbes = 0;
 /** The probes of one address that are sent together cause one ARP request. */
 const mayAskFor = oncePerTurn<string, boolean>(takeRoutineRequest);
 
 /** Makes the sender of a probe. That opens nothing. */
 export function makeSender({ subject, means }: Probe, around: SenderPorts): Sender {
-  const knock: Connect = (host, port, from) => {
-    const localPort = KNOCK_PORTS.first + (knocks++ % KNOCK_PORTS.count);
+  const sendSyn: Connect = (host, port, from) => {
+    const localPort = SYN_PROBE_PORTS.first + (synProbes++ % SYN_PROBE_PORTS.count);
     return around.withTable(() => connect(host, port, { ...from, localPort }));
   };
   const server = () => around.findServer(subject.resource);
@@ -92,7 +92,7 @@ export function makeSender({ subject, means }: Probe, around: SenderPorts): Send
     case "page":
       return sendToPage(
         { ...means, port: subject.port, resource: subject.resource },
-        knock,
+        sendSyn,
         around,
       );
     case "folder":
@@ -103,14 +103,14 @@ export function makeSender({ subject, means }: Probe, around: SenderPorts): Send
       const from = isIP(source) === 0 ? {} : { localAddress: source };
       const how: Connect = async (host, port) => {
         if (host.startsWith("/")) return connectToSocket(host);
-        const reply = await (speaks === "tcp" ? knock : connect)(host, port, from);
+        const reply = await (speaks === "tcp" ? sendSyn : connect)(host, port, from);
         if (means.group.isLocal && reply?.outcome === "ok") around.noteConnection();
         return reply;
       };
       return sendToGroup(means.group, how, server);
     }
     case "way":
-      return sendToPeer({ ...means, ...subject, kind: subject.kind }, knock, around);
+      return sendToPeer({ ...means, ...subject, kind: subject.kind }, sendSyn, around);
     case "workers": {
       const lives = new WorkerLives();
       return async () => lives.look(means.pid);
@@ -123,7 +123,7 @@ export function makeSender({ subject, means }: Probe, around: SenderPorts): Send
 /** A failure is no fault where the operator has declared it, or the balancer is at a limit. */
 function sendToPage(
   page: Means<"page"> & { readonly port: number; readonly resource: string },
-  knock: Connect,
+  sendSyn: Connect,
   around: SenderPorts,
 ): Sender {
   const { speaks, ip, port, resource, group = "", connectionsMax } = page;
@@ -144,7 +144,7 @@ function sendToPage(
   return async ({ wantsBody, isHandshake }) => {
     if (isHandshake) return speaks === "https" ? probeCertificate(page, around) : null;
     const reply: PageReply | null = await (speaks === "tcp"
-      ? knock(ip, port)
+      ? sendSyn(ip, port)
       : probe.send(wantsBody));
     if (reply === null) return null;
     const { outcome, status = 0 } = reply;
@@ -218,7 +218,7 @@ function findExpiry(certificate: X509Certificate | undefined): Reply | null {
   return { outcome: "expired", detail: new Date(endsAtMs).toISOString().slice(0, 10) };
 }
 
-/** With a `localPort` it is a knock, and the table of the watch keeps it from being completed. */
+/** With a `localPort` it is a SYN probe, and the watch's table keeps it from being completed. */
 async function connect(host: string, port: number, from: Local = {}): Promise<Reply | null> {
   const until = from.localPort === undefined ? "connected" : "reset";
   const place = { host, port, ...from };
@@ -244,7 +244,7 @@ function isMissing(path: string): boolean {
 /** The way in. Any answer is good: each host judges its own pages. */
 function sendToPeer(
   way: Omit<Means<"way">, "kind"> & Probe["subject"],
-  knock: Connect,
+  sendSyn: Connect,
   around: SenderPorts,
 ): Sender {
   const { kind, ip, name, port, nic, speaks, mustListen } = way;
@@ -263,11 +263,11 @@ function sendToPeer(
   return async ({ isClose }) => {
     const listeners = around.findServer(way.resource)?.listeners ?? [];
     const isLogged = listeners.some((one) => one.port === port && one.logsEmptyConnections);
-    const quietly: Connect = async (host) => (await knock(host, port)) ?? connect(host, port);
-    const plain = speaks === "tcp" ? knock : isLogged ? quietly : connect;
-    // A knock is no client to the host that counts its own.
+    const quietly: Connect = async (host) => (await sendSyn(host, port)) ?? connect(host, port);
+    const plain = speaks === "tcp" ? sendSyn : isLogged ? quietly : connect;
+    // A SYN probe is no client to the host that counts its own.
     const send: Connect = async (host) =>
-      (isClose && (await knock(host, port))) || plain(host, port);
+      (isClose && (await sendSyn(host, port))) || plain(host, port);
     // A router that has just lost its entry has to ask, and so does this host.
     if (isIn && (mayAskFor(name) || isClose)) await around.forgetNeighbour(name, nic);
     const sentAtMs = performance.now();

@@ -114,7 +114,7 @@ export class RunningProbes implements ServiceProbes {
   #counting: { readonly sinceMs: number; atMs: number } | null = null;
   #shutOut = new ShutOutClients();
   #served: { readonly clients: ServedClients; readonly atMs: number } | null = null;
-  #knocking = 0;
+  #openSynProbes = 0;
   readonly #busy = new Set<"files" | "sample" | "counts">();
   #isClosed = false;
 
@@ -187,7 +187,7 @@ export class RunningProbes implements ServiceProbes {
     const everyMs = countMs(this.#prober, nowMs());
     if (everyMs === null) this.#counting = null;
     else if (nowMs() - (this.#counting?.atMs ?? 0) > 0.8 * everyMs) this.#count();
-    if (everyMs === null && this.#knocking === 0) void this.#table.remove();
+    if (everyMs === null && this.#openSynProbes === 0) void this.#table.remove();
     if (this.#prober.traffic !== null) this.#alone("sample", () => this.#sample());
     else if (this.#kernel !== null) this.#forgetRecords();
   }
@@ -384,10 +384,10 @@ export class RunningProbes implements ServiceProbes {
       findServer: (id) => this.#known.find(({ resource }) => resource === id),
       findRecords: (id) => this.#records.get(id),
       withTable: async (act) => {
-        this.#knocking += 1;
+        this.#openSynProbes += 1;
         const isOpen = !this.#isClosed && (await this.#table.open(this.#places));
         return (isOpen && !this.#isClosed ? act() : Promise.resolve(null)).finally(() => {
-          this.#knocking -= 1;
+          this.#openSynProbes -= 1;
         });
       },
       countsSince: async (atMs) => {
