@@ -7,7 +7,15 @@
  * opens the `ports` of a secret to everybody (`ctl/init/recipe.ts`). Its part of a report has all
  * texts unfiltered (`takePart` in `ctl/report/collect-host.ts`).
  */
-import type { ClientReport } from "./service-evidence.ts";
+import type { Instant } from "../../../base/index.ts";
+import {
+  type ClientReport,
+  findingOfState,
+  type ProbeState,
+  type ServiceNews,
+  stateOfFinding,
+  subjectKey,
+} from "./service-evidence.ts";
 
 /** The oldest release that can be the peer, and the oldest agent that `lbctl` talks to. */
 export const OLDEST_PEER = "0.9.0";
@@ -94,6 +102,50 @@ export function troubledPagesOf(report: ClientReport | null | undefined) {
 /** Null for 0.9.0, which keeps no running total of its answers, only those of the last minute. */
 export function runningTotalOf(report: ClientReport) {
   return report.answered ?? null;
+}
+
+/**
+ * The news as the sender of this hello reads them. 0.9.0 takes the findings of counts only as
+ * results of probes. `told`: the findings that it has so far.
+ */
+export function newsForPeer(
+  news: ServiceNews,
+  told: readonly ProbeState[],
+  hello: Parameters<typeof hasSafeDefaults>[0],
+): ServiceNews {
+  const { findings, ...rest } = news;
+  // Every later release has the safe defaults, so the hello needs no further flag.
+  if (findings === undefined || hasSafeDefaults(hello)) return news;
+  const keys = findings.map(keyOf);
+  return {
+    ...rest,
+    changed: [...news.changed, ...findings.map((one) => stateOfFinding(one, 0))],
+    gone: [...news.gone, ...told.map(keyOf).filter((key) => !keys.includes(key))],
+  };
+}
+
+/** Reverses `newsForPeer`. `known`: the peer's findings so far. */
+export function newsFromPeer(
+  news: ServiceNews,
+  known: readonly ProbeState[],
+  now: Instant,
+): ServiceNews {
+  const fresh = news.changed.filter(({ subject }) => subject.kind === "answers");
+  const replaced = [...news.gone, ...fresh.map(keyOf)];
+  const kept = known.filter((one) => !replaced.includes(keyOf(one)));
+  if (fresh.length === 0 && kept.length === known.length) return news;
+  return {
+    ...news,
+    changed: news.changed.filter((one) => !fresh.includes(one)),
+    findings: [
+      ...kept.map((one) => findingOfState(one, now)),
+      ...fresh.map((one) => findingOfState(one, 0)),
+    ],
+  };
+}
+
+function keyOf({ subject }: Pick<ProbeState, "subject">): string {
+  return subjectKey(subject);
 }
 
 /** False for 0.9.0, which has the defaults that `listCorrections` replaces. */

@@ -252,7 +252,7 @@ export interface ClientReport {
   readonly reached?: readonly ResourceId[];
   /** True while this host loses packets, so that both hosts test for that. */
   readonly hasLoss?: boolean;
-  /** What the counts show. The peer gets these among the states of this node's view. */
+  /** What the counts show. The peer gets them in `ServiceNews.findings`, when they change. */
   readonly findings?: readonly ClientFinding[];
   /** The backends of this host's servers. They are not sent to the peer, which has its own list. */
   readonly groups?: readonly WatchedGroup[];
@@ -353,10 +353,25 @@ export interface ServiceNews {
   readonly changed: readonly ProbeState[];
   /** Keys of subjects that the sender no longer watches. */
   readonly gone: readonly string[];
+  /** All that the sender's counts of clients show. Absent: unchanged. */
+  readonly findings?: readonly ClientFinding[];
   /** Absent: unchanged. Null: the sender watches nothing. */
   readonly clients?: ClientReport | null;
   /** From the DC: its last verdict. Absent: unchanged. */
   readonly departure?: Departure | null;
+}
+
+/** A finding in the form that all faults have. No probe is behind it, so it has no past. */
+export function stateOfFinding(finding: ClientFinding, now: Instant): ProbeState {
+  const { sinceMsAgo, ...cause } = finding;
+  const times = { sinceAt: now - sinceMsAgo, goodAt: null, provenAt: null, heardAt: null };
+  return { ...cause, ...times, certainty: "assumed", wasBetter: false };
+}
+
+/** Reverses `stateOfFinding`. */
+export function findingOfState(state: ProbeState, now: Instant): ClientFinding {
+  const { subject, outcome, detail, impact, sinceAt } = state;
+  return { subject, outcome, detail, impact, sinceMsAgo: now - sinceAt };
 }
 
 /** A cause as fields of an event. */

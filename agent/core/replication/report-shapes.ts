@@ -253,6 +253,9 @@ const DEPARTURE = object({
 export const SERVICE_NEWS = {
   changed: list(PROBE_STATE),
   gone: TEXTS,
+  findings: optional(
+    list(object({ ...SERVICE_CAUSE, impact: word<Impact>(), sinceMsAgo: FIGURE })),
+  ),
   clients: optional(nullable(CLIENT_REPORT)),
   departure: optional(nullable(DEPARTURE)),
 };

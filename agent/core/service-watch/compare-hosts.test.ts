@@ -7,6 +7,7 @@ import { listReasonsToLeave } from "./table-inputs.ts";
 function viewOf(...states: readonly ProbeState[]): View {
   return {
     probeStates: new Map(states.map((one) => [subjectKey(one.subject), one])),
+    findings: [],
     clients: null,
   };
 }

@@ -19,6 +19,8 @@ import { listTelling } from "./traffic.ts";
 export interface View {
   /** By the keys of their subjects. */
   readonly probeStates: ReadonlyMap<string, ProbeState>;
+  /** What the counts of its clients show. They have no twins, and need no confirmation. */
+  readonly findings: readonly ProbeState[];
   readonly clients: ClientReport | null;
 }
 
@@ -49,7 +51,10 @@ const NOTICED_MS = 5000;
 
 /** The faults of the host whose view is `own`, causes before their effects. */
 export function listFaults(own: View, other: View): readonly Fault[] {
-  const local = listAll(own).flatMap((one) => (isWay(one) ? [] : judgeOwn(one, own, other)));
+  const local = [
+    ...listAll(own).flatMap((one) => (isWay(one) ? [] : judgeOwn(one, own, other))),
+    ...own.findings.flatMap((one) => judgeFinding(one, own)),
+  ];
   const ways = listAll(other).flatMap((one) => (isWay(one) ? judgePortProbe(one, own, other) : []));
   const order = ({ probeState }: Fault): number => SUBJECT_KINDS.indexOf(probeState.subject.kind);
   const key = ({ probeState }: Fault): string => subjectKey(probeState.subject);
@@ -122,7 +127,7 @@ function hasNeverAnswered({ subject, outcome, detail, wasBetter }: ProbeState, o
 
 /** What the host with this view has seen of its clients, where that proves no fault. */
 export function listObservations(view: View): readonly ProbeState[] {
-  return listAll(view).filter((one) => isCountOfClients(one) && one.outcome === "quiet");
+  return view.findings.filter(({ outcome }) => outcome === "quiet");
 }
 
 /** True while the host with this view sees real clients connect at the port of a way. */
@@ -137,7 +142,7 @@ export function areClientsMissing({ clients }: View): boolean {
 
 /** True while the counts of a host show that most clients of a server fail. */
 export function hasOutage(view: View): boolean {
-  return listAll(view).some((one) => isCountOfClients(one) && one.impact === "most");
+  return view.findings.some(({ impact }) => impact === "most");
 }
 
 /** The subject under which the other node sends the same probe. */
@@ -163,21 +168,23 @@ export function listWorkingPages(view: View): readonly ProbeState[] {
   );
 }
 
-/** All states of a view. */
+/** The states of all probes of a view. */
 export function listAll({ probeStates }: View): readonly ProbeState[] {
   return [...probeStates.values()];
+}
+
+/** Counts tell nothing about the other host, so they never move the service. */
+function judgeFinding(finding: ProbeState, own: View): readonly Fault[] {
+  if (gradeOf(finding) < 2 || listPages(own, finding.subject).some(isIntended)) return [];
+  return [{ probeState: finding, isShared: true, isProven: false, impact: finding.impact }];
 }
 
 function judgeOwn(probeState: ProbeState, own: View, other: View): readonly Fault[] {
   const { subject, impact } = probeState;
   const grade = gradeOf(probeState);
   if (grade === 0 || isIntended(probeState)) return [];
-  const isOwnWord = isCountOfClients(probeState) || OWN_KINDS.includes(subject.kind);
-  if (!isOwnWord) return judgeBesideTwin(probeState, own, other);
+  if (!OWN_KINDS.includes(subject.kind)) return judgeBesideTwin(probeState, own, other);
   if (grade < 2 || listPages(own, subject).some(isIntended)) return [];
-  // Counts tell nothing about the other host, so they never move the service.
-  if (isCountOfClients(probeState))
-    return [{ probeState, isShared: true, isProven: false, impact }];
   const twin = find(other, subject);
   const isShared = twin !== undefined && gradeOf(twin) === 2;
   const isProven =

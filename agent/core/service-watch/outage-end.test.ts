@@ -21,8 +21,12 @@ const CAUSE: ProbeState = {
 /** The page had failed on both hosts, and no client comes. The serving host knows only this. */
 function isOver(known: Partial<ProbeState>, hasMoved: boolean): boolean {
   const state = { ...CAUSE, ...known };
-  const own = { probeStates: new Map([[subjectKey(state.subject), state]]), clients: null };
-  const other = { probeStates: new Map(), clients: null };
+  const own = {
+    probeStates: new Map([[subjectKey(state.subject), state]]),
+    findings: [],
+    clients: null,
+  };
+  const other = { probeStates: new Map(), findings: [], clients: null };
   const outage = { cause: CAUSE, probes: [{ subject: PAGE, isShared: true }] };
   return isOutageOver(outage, { own, other, hasMoved, isInDoubt: false });
 }

@@ -5,9 +5,11 @@ import {
   type ClientFinding,
   type ClientReport,
   type Departure,
+  findingOfState,
   type ProbeState,
   type ServiceAnswer,
   type ServiceNews,
+  stateOfFinding,
   subjectKey,
   type WatchFocus,
   type WatchTarget,
@@ -52,14 +54,14 @@ const EVERY_MS = {
 export const SUSPECTS_MAX = 12;
 /** Answers in a row after which a closed port may count as intended. */
 const INTENDED_AFTER_ANSWERS = 8;
-const NO_VIEW: View = { probeStates: new Map(), clients: null };
+const NO_VIEW: View = { probeStates: new Map(), findings: [], clients: null };
 
 /** The evidence of both nodes, and the last verdict. */
 export interface ServiceWatch {
   readonly tracks: ReadonlyMap<string, Track>;
   readonly clients: ClientReport | null;
   /** The findings of that report, each with the time at which it began. */
-  readonly counted: readonly ProbeState[];
+  readonly findings: View["findings"];
   readonly linkLosses: readonly { readonly nic: string; readonly at: Instant }[];
   /** This node's view, as the peer was told it. */
   readonly here: View;
@@ -86,7 +88,7 @@ export interface ServiceWatch {
 export const NOT_WATCHED: ServiceWatch = {
   tracks: new Map(),
   clients: null,
-  counted: [],
+  findings: [],
   linkLosses: [],
   here: NO_VIEW,
   there: NO_VIEW,
@@ -116,11 +118,11 @@ export function noteAnswers(
   }
   const turnedAt = findTurn(watch.clients, clients, now) ?? watch.turnedAt;
   const totals = addReport(watch.answers, "here", news.clients, now);
-  const counted =
+  const findings =
     news.clients === undefined
-      ? watch.counted
-      : (clients?.findings ?? []).map((one) => stateOfFinding(one, watch.counted, now));
-  return { ...watch, tracks, clients, counted, answers: totals, turnedAt, dueAt: now };
+      ? watch.findings
+      : followFindings(watch.findings, clients?.findings ?? [], now);
+  return { ...watch, tracks, clients, findings, answers: totals, turnedAt, dueAt: now };
 }
 
 /** Notes that the link of an address went down. */
@@ -136,9 +138,10 @@ export function noteNews(watch: ServiceWatch, news: ServiceNews, now: Instant): 
   for (const key of news.gone) probeStates.delete(key);
   for (const one of news.changed) probeStates.set(subjectKey(one.subject), shiftState(one, now));
   const { departure: told, clients = watch.there.clients } = news;
+  const findings = news.findings?.map((one) => stateOfFinding(one, now)) ?? watch.there.findings;
   return {
     ...watch,
-    there: { probeStates, clients },
+    there: { probeStates, findings, clients },
     peerClients: news.clients?.counts[0] ? { report: news.clients, at: now } : watch.peerClients,
     answers: addReport(watch.answers, "there", news.clients, now),
     turnedAt: findTurn(watch.there.clients, clients, now) ?? watch.turnedAt,
@@ -149,8 +152,8 @@ export function noteNews(watch: ServiceWatch, news: ServiceNews, now: Instant): 
 
 /** The ring has ended: the peer's view is void. */
 export function watchAfterRing(watch: ServiceWatch): ServiceWatch {
-  const { probeStates, clients } = watch.there;
-  return probeStates.size === 0 && clients === null
+  const { probeStates, findings, clients } = watch.there;
+  return probeStates.size + findings.length === 0 && clients === null
     ? watch
     : { ...watch, there: NO_VIEW, dueAt: 0 };
 }
@@ -173,16 +176,15 @@ export function reviewEvidence(
   const tracks = withIntendedWays(watch);
   const all = [
     ...[...tracks.values()].map((track) => probeStateOf(track, now)),
-    ...watch.counted,
     ...linkLosses.map(({ nic, at }) => {
       const isFlapping = linkLosses.filter((one) => one.nic === nic).length >= FLAPS.losses;
       return stateOfLink(nic, isFlapping ? "failing" : "ok", at);
     }),
     ...deadLinks.flatMap(({ nic, at }) => (at > now ? [] : stateOfLink(nic, "noCarrier", at))),
   ];
-  const { clients, here: told } = watch;
+  const { findings, clients, here: told } = watch;
   const probeStates = new Map(all.map((one) => [subjectKey(one.subject), one]));
-  const here = { probeStates, clients };
+  const here = { probeStates, findings, clients };
   const changed = [...probeStates].filter(([key, one]) => !isSame(one, told.probeStates.get(key)));
   const { focus, bursts } = chooseFocus({ ...watch, here }, now);
   const times = [
@@ -197,6 +199,9 @@ export function reviewEvidence(
     news: {
       changed: changed.map(([, one]) => shiftState(one, -now)),
       gone: [...told.probeStates.keys()].filter((key) => !probeStates.has(key)),
+      ...(!isSameContent(findings, told.findings) && {
+        findings: findings.map((one) => findingOfState(one, now)),
+      }),
       ...(clients === told.clients ? {} : { clients: clients && forPeer(clients) }),
     },
   };
@@ -229,16 +234,18 @@ function withIntendedWays({ tracks, here, there }: ServiceWatch): ServiceWatch["
 }
 
 /** A fault keeps its start while its form changes, unless no client had met it before. */
-function stateOfFinding(
-  { sinceMsAgo, ...finding }: ClientFinding,
-  before: readonly ProbeState[],
+function followFindings(
+  before: View["findings"],
+  reported: readonly ClientFinding[],
   now: Instant,
-): ProbeState {
-  const known = before.find(({ subject }) => subjectKey(subject) === subjectKey(finding.subject));
-  const goesOn = known !== undefined && (isMet(known) || known.outcome === finding.outcome);
-  const sinceAt = goesOn ? known.sinceAt : now - sinceMsAgo;
-  const times = { sinceAt, goodAt: null, provenAt: null, heardAt: null };
-  return { ...finding, ...times, certainty: "assumed", wasBetter: false };
+): View["findings"] {
+  // Of two findings about one subject, the later one in the report says more.
+  const bySubject = new Map(reported.map((one) => [subjectKey(one.subject), one]));
+  return [...bySubject].map(([key, finding]) => {
+    const known = before.find(({ subject }) => subjectKey(subject) === key);
+    const goesOn = known !== undefined && (isMet(known) || known.outcome === finding.outcome);
+    return { ...stateOfFinding(finding, now), ...(goesOn && { sinceAt: known.sinceAt }) };
+  });
 }
 
 /** No client gets through a link that is down, and none has to be seen for that. */
@@ -347,7 +354,7 @@ function listSuspects(own: View, other: View): readonly Suspect[] {
   const isInTrouble =
     Boolean(own.clients?.counts[0]) &&
     ([...doubted, ...faults].some(({ everyMs }) => everyMs < EVERY_MS.readiness) ||
-      listAll(own).some(({ impact }) => impact === "most"));
+      [...listAll(own), ...own.findings].some(({ impact }) => impact === "most"));
   const gateways = listAll(other).filter(({ subject }) => subject.kind === "gateway");
   const needed = isInTrouble
     ? [

@@ -190,9 +190,12 @@ export function watched(
   return (state) => {
     const add = (side: Side) => {
       const outcome = seen[side];
-      const probeStates = new Map(state.serviceWatch[side].probeStates);
-      if (outcome) probeStates.set(subjectKey(subject), { ...known, outcome, sinceAt: 0 });
-      return { probeStates, clients: null };
+      const view = { ...state.serviceWatch[side], clients: null };
+      if (outcome === undefined) return view;
+      const one = { ...known, outcome, sinceAt: 0 };
+      return subject.kind === "answers"
+        ? { ...view, findings: [...view.findings, one] }
+        : { ...view, probeStates: new Map(view.probeStates).set(subjectKey(subject), one) };
     };
     return within("serviceWatch", { here: add("here"), there: add("there") })(state);
   };

@@ -9,6 +9,8 @@ import { readBoolean } from "../../configuration/index.ts";
 import {
   type AgentEffect,
   type Departure,
+  newsForPeer,
+  newsFromPeer,
   type OperationReport,
   type ResourceId,
   type ServiceNews,
@@ -68,7 +70,9 @@ export function acceptAnswers(
 /** Takes in the changes of the peer's view. */
 export function acceptServiceNews(state: AgentState, news: ServiceNews, now: Instant): AgentStep {
   if (!hasMetPeer(state)) return withoutEffects(state);
-  return withoutEffects(withWatch(state, noteNews(state.serviceWatch, news, now)));
+  const { serviceWatch: watch } = state;
+  const current = newsFromPeer(news, watch.there.findings, now);
+  return withoutEffects(withWatch(state, noteNews(watch, current, now)));
 }
 
 /** Connections wait for a server of this node, so its pages are in doubt. */
@@ -155,11 +159,13 @@ function review(state: AgentState, now: Instant): AgentStep {
   const { focus } = watch;
   const steering: readonly AgentEffect[] =
     focus === state.serviceWatch.focus ? [] : [{ kind: "focusWatch", focus }];
-  const isNews =
-    state.isWatchShared && (news.changed.length + news.gone.length > 0 || "clients" in news);
+  const hasChanged =
+    news.changed.length + news.gone.length > 0 || "clients" in news || "findings" in news;
+  const isNews = state.isWatchShared && hasChanged;
+  const told = newsForPeer(news, state.serviceWatch.here.findings, state.meeting.peerHello);
   return inTurn(withWatch(state, watch), [
     (next) => perform(next, ...steering),
-    (next) => (isNews ? send(next, { kind: "serviceNews", ...news }, now) : withoutEffects(next)),
+    (next) => (isNews ? send(next, { kind: "serviceNews", ...told }, now) : withoutEffects(next)),
   ]);
 }
 

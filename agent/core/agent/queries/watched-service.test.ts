@@ -150,8 +150,10 @@ suite("the verdict of the service watch", () => {
       const web = { ...SECOND, id: "web", agent: { ...SECOND.agent, type: "apache" } };
       const cib = { ...state.cib, resources: [...state.cib.resources, web] };
       const resources = [{ resource: "vip", records: [EXAMPLE_RECORD], repairs: 0 }];
-      const probeStates = new Map(faults.map((one) => [subjectKey(one.subject), one]));
-      const serviceWatch = { ...NOT_WATCHED, here: { probeStates, clients: null } };
+      const findings = faults.filter(({ subject }) => subject === answers);
+      const probed = faults.filter((one) => !findings.includes(one));
+      const probeStates = new Map(probed.map((one) => [subjectKey(one.subject), one]));
+      const serviceWatch = { ...NOT_WATCHED, here: { probeStates, findings, clients: null } };
       const localHistory = { ...state.localHistory, resources };
       return explainService({ ...state, cib, localHistory, serviceWatch }, NOW).map(({ text }) =>
         text.includes("No failed client request"),

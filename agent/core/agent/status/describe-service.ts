@@ -101,7 +101,7 @@ export function listWatched(state: AgentState): readonly WatchedPath[] {
   const all = [...listFaults(here, there), ...listFaults(there, here)];
   const faults = new Set(all.map(({ probeState }) => probeState));
   return [here, there].flatMap((view, side) =>
-    listAll(view).map((one) => {
+    [...listAll(view), ...view.findings].map((one) => {
       const { subject, outcome, detail } = one;
       const node = nameOf(state, (side === 0) !== isWay(one));
       return { node, subject, outcome, detail, isFault: faults.has(one) };
