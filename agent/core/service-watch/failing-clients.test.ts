@@ -35,6 +35,7 @@ suite("clients as evidence", () => {
     ["errors beside a tenth of successes", false, served, [90, { errors: 10, good: 1 }]],
     ["one burst of errors on an idle site", false, [2, { errors: 30 }], [20, {}]],
     ["users give up where requests used to finish", true, served, [10, {}], [50, { cancelled: 5 }]],
+    ["hundreds have waited, well within a minute", true, served, [10, {}], [35, { cancelled: 5 }]],
     ["they give up during a lull of 45 s", false, served, [45, { cancelled: 1 }]],
     ["two views with slow panels are closed", false, served, ...closedView, ...closedView],
     ["they go on doing so for ten minutes", true, served, [600, { cancelled: 5 }]],

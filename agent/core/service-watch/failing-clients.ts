@@ -67,12 +67,12 @@ export function addProxied(
 }
 
 function findFailure(intervals: ProxiedHistory["intervals"], now: Instant): FailedRequests | null {
-  for (const { ms, hasCancelled } of FAILING_CLIENTS.windows) {
+  for (const { ms, failed: least, hasCancelled } of FAILING_CLIENTS.windows) {
     const failedOf = (one: ProxiedRequests) => one.errors + (hasCancelled ? one.cancelled : 0);
     const recent = intervals.filter(({ at }) => now - at < ms);
     const total = sum(recent);
     const [failed, { good }] = [failedOf(total), total];
-    if (failed < FAILING_CLIENTS.failed || FAILING_CLIENTS.timesGood * good >= failed) continue;
+    if (failed < least || FAILING_CLIENTS.timesGood * good >= failed) continue;
     const times = recent.flatMap((one) => (failedOf(one) > 0 ? one.at : []));
     const isSpread =
       times.length >= FAILING_CLIENTS.moments &&

@@ -51,19 +51,19 @@ export const OUTAGE = { afterMs: 5000, idleAfterMs: 15_000, idleGapMs: 10_000 } 
  */
 export const DEGRADED = { answers: 5, percent: 5, forMs: 15_000 } as const;
 /**
- * A server's clients fail if one of the `windows` has this many `failed` proxied requests, and more
+ * A server's clients fail if one of the `windows` has so many `failed` proxied requests, and more
  * than `timesGood` times its successes. One page view is a burst, so they have to come at this
  * many `moments`, spread over `overMs`. Users also cancel slow pages, so cancelled requests need a
- * longer window than errors.
+ * longer window than errors, and the whole minute unless they are very many.
  */
 export const FAILING_CLIENTS = {
-  failed: 10,
   timesGood: 10,
   moments: 5,
   overMs: 15_000,
   windows: [
-    { ms: 60_000, hasCancelled: true },
-    { ms: 30_000, hasCancelled: false },
+    { ms: 60_000, failed: 10, hasCancelled: true },
+    { ms: 45_000, failed: 100, hasCancelled: true },
+    { ms: 30_000, failed: 10, hasCancelled: false },
   ],
 } as const;
 /**
