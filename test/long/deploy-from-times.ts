@@ -9,7 +9,8 @@ import { byRole, DEPLOY, MEMBER, openSite } from "../lab/pair/deploy-site.ts";
 import { must } from "../lab/pair/pair.ts";
 
 const SIZES = (process.env["LB_SITES"] ?? "5,50,500").split(",").map(Number);
-const RUNS = 3;
+/** Short runs vary most. */
+const countRuns = (size: number): number => (size > 100 ? 3 : 7);
 const FOLDER = "/var/tmp/site";
 const FROM = `${DEPLOY} --from ${FOLDER} --prune`;
 /** For printf, which fills in the number. */
@@ -38,7 +39,7 @@ test("the times of deployments from a folder, and in place", async () => {
       const note = (name: string, ms: number): void => {
         times[name] = [...(times[name] ?? []), ms];
       };
-      for (let run = 0; run < RUNS; run++) {
+      for (let run = 0; run < countRuns(size); run++) {
         await must(host, `echo '# folder' >>${FOLDER}${edited}`);
         note("one line, --from", await time(FROM, /in force/));
         note("no change, --from", await time(FROM, /^Nothing/));
@@ -46,7 +47,11 @@ test("the times of deployments from a folder, and in place", async () => {
         note("one line, in place", await time(DEPLOY, /in force/));
         note("no change, in place", await time(DEPLOY, /^Nothing/));
       }
-      console.log(`${size} sites, in ms, at a load of ${loadavg()[0]?.toFixed(1)}:`, times);
+      console.log(`${size} sites, in ms, at a load of ${loadavg()[0]?.toFixed(1)}:`);
+      for (const [name, all] of Object.entries(times)) {
+        const median = all.toSorted((a, b) => a - b)[Math.floor(all.length / 2)];
+        console.log(`  ${name}: median ${median} of ${all.join(" ")}`);
+      }
     }
   } finally {
     await site.close();
