@@ -79,6 +79,8 @@ for (const server of SERVERS) {
       site = await openSite(server);
       [active] = await byRole(site);
       await onBoth("mkdir -p /var/www/html; echo old >/var/www/html/old.html");
+      // Each host has its own start page, which is a true difference where no server has that root.
+      if (server === "haproxy") await onBoth("rm /var/www/html/index.html");
       await must(active, `lbctl resource update webserver deploy_include=/var/www/html; ${DEPLOY}`);
       await must(active, `mkdir '${CHECKOUT}'; git init -q '${CHECKOUT}'`);
       await commit(`echo shop >README.md; cp --parents ${site.main} ${site.tenantFile("t1")} .`);
@@ -146,14 +148,15 @@ for (const server of SERVERS) {
       await commit(`rm .${t2}`);
       const said = await must(active, `${FROM.replace("--prune", "")} --yes`);
       assert.match(said, /^Nothing to deploy.*\n.*without --prune: .*t2/);
-      // Its main file still names the path, so --yes would not accept the 404.
-      if (server === "haproxy") return;
-      await deploy(`removed ${t2}`);
+      // HAProxy's main file names the path too.
+      const changes = [...(server === "haproxy" ? [`changed ${site.main}`] : []), `removed ${t2}`];
+      if (server === "haproxy") await commit(`sed -i 's, /t2/,,' .${site.main}`);
+      await deploy(...changes);
       assert.deepEqual(await statuses("/t2/"), ["404", "404"]);
       assert.deepEqual(await onBoth(`cat ${own}`), ["mine\n", "mine\n"]);
       await withClients(() => must(active, ROLLBACK));
       assert.deepEqual(await statuses("/t2/"), ["200", "200"]);
-      await deploy(`removed ${t2}`);
+      await deploy(...changes);
     });
 
     if (server !== "apache") return;
