@@ -205,7 +205,10 @@ function judgeBesideTwin(probeState: ProbeState, own: View, other: View): readon
     return [{ probeState, isShared: false, isProven, impact }];
   }
   // An error that both hosts have always returned is how the service was set up.
-  const isNews = probeState.wasBetter || twin?.wasBetter === true || isAllDown(probeState, own);
+  const wasBetter = probeState.wasBetter || twin?.wasBetter === true;
+  // Only this host has loaded these backends, in place of some that worked.
+  const isReplacement = subject.kind === "members" && !twin && probeState.goodAt !== null;
+  const isNews = wasBetter || isReplacement || isAllDown(probeState, own);
   // A probe that is still open says "slow", unless the other host has long answered its own.
   const isSeen = impact === "most" && subject.resource !== "";
   if (grade < 2 || outcome === "waiting" || !(isNews || isSeen)) return [];

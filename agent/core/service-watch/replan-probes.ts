@@ -1,13 +1,15 @@
 /** Keeps the list of probes current after a change of the cluster or of a server. */
 import { canonicalJson, type Instant, isSameContent } from "../../../base/index.ts";
 import { findBackend } from "./allowed-requests.ts";
-import { planProbes, SUBJECTS_MAX } from "./plan-probes.ts";
+import { type Probe, planProbes, SUBJECTS_MAX } from "./plan-probes.ts";
 import {
   change,
   FIRST_TURN,
+  groupKeyOf,
   type OpenProbe,
   type Prober,
   type ProberStep,
+  type Turn,
   toAnswer,
 } from "./prober-state.ts";
 import { report } from "./report-clients.ts";
@@ -21,7 +23,7 @@ export function plan(step: ProberStep, otherPorts: Prober["otherPorts"], now: In
   for (const [key, { goodAt }] of before) goodAts.set(key, goodAt);
   const turns = new Map(
     probes.map((probe) => {
-      const goodAt = goodAts.get(probe.key) ?? null;
+      const goodAt = goodAts.get(probe.key) ?? findReplaced(before, probes, probe)?.goodAt ?? null;
       return [probe.key, { ...FIRST_TURN, goodAt, ...before.get(probe.key), probe }];
     }),
   );
@@ -47,4 +49,14 @@ export function plan(step: ProberStep, otherPorts: Prober["otherPorts"], now: In
   const kept = { formerGoodAts, refusedAts, open: open.filter(isKept) };
   const planned = { turns, otherPorts, groups, ...kept };
   return report(change({ ...step, answers }, planned), now);
+}
+
+/** The group of backends whose pages a new group has got. The new one has to work if that did. */
+function findReplaced(before: Prober["turns"], probes: readonly Probe[], group: Probe) {
+  if (group.means.kind !== "members" || before.has(group.key)) return undefined;
+  const pages = probes.filter((one) => one !== group && groupKeyOf(one) === group.key);
+  return pages
+    .flatMap(({ key }): Turn | [] => before.get(key) ?? [])
+    .map(({ probe }) => before.get(groupKeyOf(probe)))
+    .find((former) => former?.goodAt != null);
 }
