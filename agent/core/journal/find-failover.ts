@@ -58,11 +58,6 @@ export function isQuickRepair({ outages, chain, fromWallMs, untilWallMs }: Failo
   return isFailure && [...outages, ...starts].every(({ node }) => node === first.node);
 }
 
-/** True for an event that says what somebody has typed. */
-export function isCommand(event: ClusterEvent | undefined): boolean {
-  return event?.code === "cibCommitted" || event?.code === "commandGiven";
-}
-
 /** The outages that clients saw; while an interruption lasts, only those that are still open. */
 export function listMissed({ outages }: Pick<Failover, "outages">): readonly ResourceId[] {
   const open = outages.filter(({ untilWallMs }) => untilWallMs === null);

@@ -42,6 +42,17 @@ suite("how long something was down", () => {
     });
   }
 
+  test("a stop by a command is not dated from a cut that has just healed", () => {
+    const lines = [
+      "6000 ip2 ringChanged reason=tokenLost silentForMs=5000 peer=ip1 peerHad=vip",
+      "7000 ip2 ringChanged reason=joined",
+      "20000 ip1 cibCommitted",
+      `20200 ip1 ${ended("stop", "vip")}`,
+      `22000 ip1 ${ended("start", "vip")}`,
+    ];
+    assert.deepEqual(outagesOf(lines), ["vip on ip1: 20100 to 22000"]);
+  });
+
   suite("while a host is sick", () => {
     const facts = { ...FACTS, activeNow: new Map([["vip", ["ip1"]]]) };
     const spansOf = (...lines: readonly string[]) =>

@@ -17,7 +17,7 @@ import { hasClientsAtMeeting, withoutCutOffReports } from "./cut-off-hosts.ts";
 import { renderSeconds } from "./event-words.ts";
 import { findUnheardTakeover, hasServedThroughSplit } from "./healed-splits.ts";
 import { findUnseenOnset, isHostPause, type Onset, onsetOfPause } from "./paused-observers.ts";
-import { isFoundStopped, numberOf, readState } from "./read-facts.ts";
+import { isCommand, isFoundStopped, numberOf, readState } from "./read-facts.ts";
 
 // An outage, and its length as far as it is known.
 
@@ -137,6 +137,8 @@ interface Loss {
   readonly had: readonly ResourceId[];
   /** The nodes met again; null: not yet. */
   readonly backAtMs: number | null;
+  /** True if somebody has given a command since then. */
+  readonly hasCommandFollowed?: boolean;
 }
 
 /** Operations by which a resource comes to a node. */
@@ -284,6 +286,7 @@ function takeEvent(picture: Picture, event: ClusterEvent): void {
     findAgain(picture, { resource, node });
     noteUp(picture, { resource, node, atWallMs }, event);
   } else if (end.operation !== "stop" || !end.isFailure) {
+    if (end.operation === "stop") noteSurvived(picture, { resource, node });
     const loss = lossOf(picture, { resource, node, atWallMs });
     const goodMsAgo = numberOf(event, "lastGoodMsAgo") || numberOf(event, "ranForMs");
     // A server that hangs was seen to be good long ago, but clients have waited for less.
@@ -409,7 +412,10 @@ function noteLosses({ lost }: Picture, event: ClusterEvent): void {
     lost.set(peer, { shownBy: event, atWallMs, heldUntilMs: atWallMs, had, backAtMs: null });
   }
   for (const [node, loss] of lost) {
-    if (loss.backAtMs !== null) continue;
+    if (loss.backAtMs !== null) {
+      if (isCommand(event)) lost.set(node, { ...loss, hasCommandFollowed: true });
+      continue;
+    }
     if (code === "ringChanged" && fields["reason"] === "joined") {
       lost.set(node, { ...loss, backAtMs: event.atWallMs });
     }
@@ -440,6 +446,11 @@ function findAgain({ lost }: Picture, { resource, node }: Pick<Change, "resource
   const loss = lost.get(node);
   if (loss === undefined) return;
   lost.set(node, { ...loss, had: loss.had.filter((one) => one !== resource) });
+}
+
+/** What a command stops after the nodes have met again has run while they were apart. */
+function noteSurvived(picture: Picture, stopped: Pick<Change, "resource" | "node">): void {
+  if (picture.lost.get(stopped.node)?.hasCommandFollowed === true) findAgain(picture, stopped);
 }
 
 function noteWaiting({ waiting }: Picture, event: ClusterEvent): void {

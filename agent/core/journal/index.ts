@@ -15,7 +15,6 @@ export {
   findCauses,
   findDrill,
   findFailover,
-  isCommand,
   isQuickRepair,
   listDrills,
   listFailovers,
@@ -37,6 +36,7 @@ export { orderEvents } from "./order-events.ts";
 export { describeRestart } from "./planned-restarts.ts";
 export {
   type AlertFacts,
+  isCommand,
   isFoundStopped,
   membersOf,
   numberOf,

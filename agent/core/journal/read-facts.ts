@@ -153,3 +153,8 @@ export function isFoundStopped(event: ClusterEvent): boolean {
 export function numberOf({ fields }: Pick<ClusterEvent, "fields">, name: string): number {
   return Number(fields[name] ?? "0") || 0;
 }
+
+/** True for an event that says what somebody has typed. */
+export function isCommand(event: ClusterEvent | undefined): boolean {
+  return event?.code === "cibCommitted" || event?.code === "commandGiven";
+}
