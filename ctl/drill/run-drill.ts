@@ -88,13 +88,15 @@ async function strikeAndMeasure(
   const id = randomUUID();
   const order = (to: string, wanted: DrillOrder): Promise<string> => agent.drill(to, wanted);
   const goOn = (): Promise<string> => order(from, { kind: "goOn", id });
+  // Only this host can end a cut of the heartbeat early, so it makes the cut.
+  const striker = scenario === "heartbeat-cut" ? from : node;
   const beganAt = Date.now();
   await order(from, { kind: "begin", id, scenario, by, promisedMs });
   let result: Readonly<Record<string, string>> = { problem: "it could not start" };
   let problem = "";
   let struck: Counted;
   try {
-    await order(node, { kind: "strike", id, scenario });
+    await order(striker, { kind: "strike", id, scenario });
     tell(`Started: ${scenario} of ${node}`);
     problem = await untilOver(agent, run, page, goOn);
     // The way back begins with the order to end, which may be answered much later.
@@ -102,7 +104,7 @@ async function strikeAndMeasure(
     result = resultOf(struck, problem);
   } finally {
     // The failed node may be down; it forgets the drill by itself.
-    await order(node, { kind: "forget", id }).catch(ignoreRefusal);
+    await order(striker, { kind: "forget", id }).catch(ignoreRefusal);
     await order(from, { kind: "end", id, result }).catch(ignoreRefusal);
   }
   if (plan.movesService)

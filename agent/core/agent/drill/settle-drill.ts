@@ -78,11 +78,15 @@ function settleOpen(state: AgentState, drill: WatchedDrill, now: Instant): Agent
     );
   }
   const result = { problem: "lbctl ended before the drill was over" };
-  const endsAt = now + RETURN_MAX_MS;
-  return withoutEffects({
-    ...state,
-    drill: { ...drill, staysFor, result, phase: "returning", endsAt },
-  });
+  return beginReturn(state, { ...drill, staysFor, result }, now);
+}
+
+/** A cut of the heartbeat ends with the drill. */
+function beginReturn(state: AgentState, drill: WatchedDrill, now: Instant): AgentStep {
+  const returning = { ...drill, phase: "returning", endsAt: now + RETURN_MAX_MS } as const;
+  const next = { ...state, drill: returning };
+  const isCut = drill.scenario === "heartbeat-cut";
+  return isCut ? perform(next, { kind: "muteTokens", forMs: 0 }) : withoutEffects(next);
 }
 
 function settleReturning(state: AgentState, drill: WatchedDrill, now: Instant): AgentStep {
@@ -152,6 +156,10 @@ export function acceptDrillOrder(
   const tell = (progress: DrillProgress) => (next: AgentState) =>
     answer(next, asker, { kind: "done", notes: [progress] }, now);
   const { drill } = state;
+  // The measuring node cuts the heartbeat itself, because no order reaches its peer during the cut.
+  if (order.kind === "strike" && order.scenario === "heartbeat-cut" && drill?.id === order.id) {
+    return inTurn(state, [cutHeartbeat, tell("open")]);
+  }
   if (order.kind === "begin" || order.kind === "strike") {
     const problem = whyNot(state, order, now);
     if (problem !== "") return answer(state, asker, { kind: "failed", text: problem }, now);
@@ -168,8 +176,8 @@ export function acceptDrillOrder(
   if (order.kind === "goOn") {
     return tell("open")({ ...state, drill: { ...drill, endsAt: now + DRILL_LEASE_MS } });
   }
-  const ended = { ...drill, phase: "returning", endsAt: now + RETURN_MAX_MS } as const;
-  return tell("returning")({ ...state, drill: { ...ended, result: order.result } });
+  const ended = { ...drill, result: order.result };
+  return inTurn(state, [(next) => beginReturn(next, ended, now), tell("returning")]);
 }
 
 /** Reason why a drill cannot begin here; "": it can. */
@@ -211,13 +219,12 @@ function beginWatching(
 
 function strike(scenario: DrillScenario, now: Instant): Begin {
   return (state, id) => {
-    const { cib, localHistory, identity } = state;
+    const { cib, localHistory } = state;
     // Servers may run on both nodes; only what runs here alone is given away.
     const running = localHistory.resources.filter(isActive);
     const had = scenario === "server-killed" ? running : listActive(localHistory, cib, now);
     const ids = had.map(({ resource }) => resource);
-    const cutMs = 2 * identity.config.tokenTimeoutMs + CUT_EXTRA_MS;
-    const blindMs = scenario === "heartbeat-cut" ? cutMs : KILLED_MAX_MS;
+    const blindMs = scenario === "heartbeat-cut" ? cutMsOf(state) : KILLED_MAX_MS;
     const endsAt = now + (scenario === "switchover" ? AWAY_MAX_MS : blindMs);
     const struck = {
       ...state,
@@ -229,9 +236,17 @@ function strike(scenario: DrillScenario, now: Instant): Begin {
       switchover: () => goInto(struck, "on", now),
       "server-killed": () => blow("servers"),
       "agent-killed": () => blow("agent"),
-      "heartbeat-cut": () => perform(struck, { kind: "muteTokens", forMs: cutMs }),
+      "heartbeat-cut": () => cutHeartbeat(struck),
       "host-crash": () => blow("host"),
     };
     return blows[scenario]();
   };
+}
+
+function cutHeartbeat(state: AgentState): AgentStep {
+  return perform(state, { kind: "muteTokens", forMs: cutMsOf(state) });
+}
+
+function cutMsOf({ identity }: AgentState): number {
+  return 2 * identity.config.tokenTimeoutMs + CUT_EXTRA_MS;
 }
