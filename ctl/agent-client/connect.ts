@@ -96,6 +96,8 @@ export interface ApplyOptions {
   readonly withArrivals?: boolean;
   /** The request undoes the same command's own change, so there is no forecast or question. */
   readonly isUndo?: boolean;
+  /** Stands in the timeline in place of the command line, for a later step of a command. */
+  readonly command?: string;
 }
 
 /** The agent of this host. Each call throws `CtlError` when it does not succeed. */

@@ -294,7 +294,8 @@ async function removeConstraint(
     );
     return;
   }
-  await agent.apply(changes, { isUndo: true });
+  const command = `the move of ${made.id} is done, and its constraint is removed`;
+  await agent.apply(changes, { isUndo: true, command });
   terminal.out(`Location constraint created to move resource '${id}' has been removed`);
   terminal.out(WAITING);
   await waitUntilStable(agent, limitMs);
