@@ -3,13 +3,14 @@ import { render } from "preact";
 import { lbctlOf, type Permission } from "./bridge/lbctl.ts";
 import { followPair, NO_FACTS } from "./live/follow-pair.ts";
 import { TaskRunner } from "./operate/run-task.ts";
-import { type Actions, type PageFacts, renderPage } from "./view/page.ts";
+import { type PageFacts, renderPage } from "./view/page.ts";
+import type { Actions } from "./view/task-dialog.ts";
 
 const { cockpit } = window;
 const lbctl = lbctlOf(cockpit);
 const root = document.getElementById("page") ?? document.body;
 
-let facts: PageFacts = { pair: NO_FACTS, task: null, room: root.clientWidth, nowMs: Date.now() };
+let facts: PageFacts = { pair: NO_FACTS, task: null, room: root.clientWidth };
 
 const runner = new TaskRunner(lbctl, (task) => change({ task }));
 const actions: Actions = {
@@ -37,10 +38,13 @@ function followAccess(access: Permission): void {
 }
 
 function change(news: Partial<PageFacts>): void {
-  facts = { ...facts, ...news, nowMs: Date.now() };
+  const hadFocus = root.contains(document.activeElement);
+  facts = { ...facts, ...news };
   render(renderPage(facts, actions), root);
-  // Keeps the focus in the dialog when the button that was pressed has gone.
-  if (document.activeElement === document.body) root.querySelector("dialog")?.focus();
+  // Keeps the focus nearby when the button that had it has gone.
+  if (hadFocus && document.activeElement === document.body) {
+    (root.querySelector("dialog") ?? root.querySelector<HTMLElement>(".tasks"))?.focus();
+  }
 }
 
 /** Storage key of Cockpit's choice: `light`, `dark` or `auto`. */

@@ -1,6 +1,9 @@
 /** `lbctl` on the host that Cockpit shows. */
 import { ERRORS_AS_JSON, parseCommandError } from "../../base/index.ts";
 
+/** The words that ask for a command's output as data. */
+export const JSON_FORMAT = ["--output-format", "json"] as const;
+
 /** The user has no permission for the agent's socket, which is unlikely to change soon. */
 export class NoAccess extends Error {}
 

@@ -2,13 +2,18 @@
 import type { Cib, ClusterEvent, ClusterStatus } from "../../agent/core/model/index.ts";
 import type { PastFailover } from "../../ctl/drill/render-drill.ts";
 import type { TimelineLine } from "../../ctl/render/history/render-timeline.ts";
-import { type Lbctl, NoAccess, type RunningCommand, splitLines } from "../bridge/lbctl.ts";
+import {
+  JSON_FORMAT,
+  type Lbctl,
+  NoAccess,
+  type RunningCommand,
+  splitLines,
+} from "../bridge/lbctl.ts";
 
 /** Time between two attempts to reach an agent that is gone. */
 const RETRY_MS = 2_000;
 /** Longer for a user without permission, because the kernel may log each attempt. */
 const NO_ACCESS_RETRY_MS = 30_000;
-const JSON_FORMAT = ["--output-format", "json"];
 
 type Report = (news: Partial<PairFacts>) => void;
 
@@ -77,7 +82,7 @@ function historyReader(lbctl: Lbctl, report: Report): () => Promise<void> {
       const wanted = JSON.stringify([printed.outages, drills.map(({ id }) => id)]);
       if (wanted === known) return { timeline: printed.lines };
       report({ timeline: printed.lines });
-      const past = JSON.parse(await lbctl.read(["drill", "history", ...JSON_FORMAT]));
+      const past = JSON.parse(await lbctl.read(["drill", "history", "--all", ...JSON_FORMAT]));
       known = wanted;
       return { past };
     });
@@ -154,7 +159,7 @@ export interface PairFacts {
   readonly lost: string;
   /** Lines of the last day, oldest first. */
   readonly timeline: readonly TimelineLine[] | null;
-  /** Drills and failovers of the last 90 days, newest first. */
+  /** Drills and outages of the last 90 days, newest first. */
   readonly past: readonly PastFailover[] | null;
   readonly cib: Cib | null;
   /** The end of each certificate of this host, by its file. */

@@ -42,9 +42,9 @@ suite("what the page in Cockpit can do", () => {
   });
 
   test("a group moves as a whole, and a clone does not move", () => {
-    const tasks = listMoveTasks(statusOn("ip1"), null);
-    assert.deepEqual(wordsOf(tasks), ["resource move ips ip2 --wait"]);
-    assert.deepEqual(tasks[0]?.planWords, ["resource", "move", "ips", "ip2", "--plan"]);
+    const tasks = listMoveTasks(statusOn("ip2"), null);
+    assert.deepEqual(wordsOf(tasks), ["resource move ips ip1 --wait"]);
+    assert.deepEqual(tasks[0]?.planWords, ["resource", "move", "ips", "ip1", "--plan"]);
   });
 
   test("the standby of the last node that can serve says that it stops the service", () => {
@@ -79,6 +79,14 @@ suite("what the page in Cockpit can do", () => {
   test("nothing moves to a node that is away", () => {
     const away = nodes.map((node) => ({ ...node, isOnline: node.name === "ip1" }));
     assert.deepEqual(listMoveTasks({ ...statusOn("ip1"), nodes: away }, null), []);
+  });
+
+  test("nothing moves to a node in standby", () => {
+    assert.deepEqual(listMoveTasks(statusOn("ip1"), null), []);
+  });
+
+  test("the plan of a rollback is whole, since the page cannot ask for more", () => {
+    assert.equal(listServerTasks(EXAMPLE_STATUS).at(-1)?.planWords?.at(-1), "--full");
   });
 
   test("a resource is cleaned up once, however often it has failed", () => {

@@ -8,19 +8,25 @@ import {
   withoutNumber,
 } from "../../agent/core/model/index.ts";
 import { identifyServer } from "../../base/index.ts";
-import type { Lbctl, RunningCommand } from "../bridge/lbctl.ts";
+import { JSON_FORMAT, type Lbctl, type RunningCommand } from "../bridge/lbctl.ts";
 
 // Runs a task through its phases: planning, asking, running, and then done or refused.
 
 export interface OpenTask {
   readonly task: Task;
-  /** `refused`: it cannot be done, or its plan cannot be made. */
-  readonly phase: "planning" | "asking" | "running" | "done" | "refused";
+  /** `refused`: it cannot be done, or its plan cannot be made. `ended`: the user has ended it. */
+  readonly phase: "planning" | "asking" | "running" | "done" | "refused" | "ended";
   /** The plan, or what the command says. */
   readonly text: string;
+  /** Why the plan would leave clients without service. */
+  readonly dangers: readonly string[];
   /** The plan differs from the one that the user agreed to. */
   readonly hasChanged: boolean;
 }
+
+type Plan = Pick<OpenTask, "text" | "dangers">;
+
+const NO_PLAN: Plan = { text: "", dangers: [] };
 
 /** Carries out one task at a time and passes its progress to `show`; null when none is open. */
 export class TaskRunner {
@@ -36,7 +42,7 @@ export class TaskRunner {
 
   /** Shows the plan, and asks. */
   async open(task: Task): Promise<void> {
-    this.#set({ task, phase: "planning", text: "", hasChanged: false });
+    this.#set({ task, phase: "planning", ...NO_PLAN, hasChanged: false });
     await this.#plan(task, null);
   }
 
@@ -44,17 +50,19 @@ export class TaskRunner {
   async agree(): Promise<void> {
     const open = this.#open;
     if (open?.phase !== "asking") return;
-    const { task, text: agreed } = open;
+    const { task } = open;
     this.#set({ ...open, phase: "planning" });
-    if (!(await this.#plan(task, agreed))) return;
-    this.#set({ task, phase: "running", text: "", hasChanged: false });
+    if (!(await this.#plan(task, open))) return;
+    this.#set({ task, phase: "running", ...NO_PLAN, hasChanged: false });
     const add = (text: string): void => this.#change(task, (now) => ({ text: now.text + text }));
     this.#running = this.#lbctl.start(task.words, add, { withErrors: true });
     await this.#running.ended.then(
       () => this.#change(task, () => ({ phase: "done" })),
       (error: Error) => {
         // The output includes standard error, so it usually has the reason already.
-        this.#change(task, ({ text }) => ({ phase: "refused", text: text || error.message }));
+        this.#change(task, ({ phase, text }) =>
+          phase === "ended" ? {} : { phase: "refused", text: text || error.message },
+        );
       },
     );
     this.#running = null;
@@ -62,6 +70,7 @@ export class TaskRunner {
 
   /** Ends a drill early: the command undoes it. */
   stop(): void {
+    if (this.#open !== null) this.#set({ ...this.#open, phase: "ended" });
     this.#running?.stop();
   }
 
@@ -71,17 +80,23 @@ export class TaskRunner {
   }
 
   /** Reads the plan; true: it is the one that was agreed to. */
-  async #plan(task: Task, agreed: string | null): Promise<boolean> {
+  async #plan(task: Task, agreed: Plan | null): Promise<boolean> {
     try {
-      const { planWords, effect = "" } = task;
-      const text = planWords === undefined ? effect : await this.#lbctl.read(planWords);
-      if (text === agreed) return this.#open?.task === task;
-      this.#change(task, () => ({ phase: "asking", text, hasChanged: agreed !== null }));
+      const { text, dangers } = await this.#readPlan(task);
+      const isAgreed = text === agreed?.text && dangers.join() === agreed.dangers.join();
+      if (isAgreed) return this.#open?.task === task;
+      this.#change(task, () => ({ phase: "asking", text, dangers, hasChanged: agreed !== null }));
     } catch (error) {
       if (!(error instanceof Error)) throw error;
-      this.#change(task, () => ({ phase: "refused", text: error.message }));
+      this.#change(task, () => ({ ...NO_PLAN, phase: "refused", text: error.message }));
     }
     return false;
+  }
+
+  async #readPlan({ planWords, effect = "", hasDangers }: Task): Promise<Plan> {
+    if (planWords === undefined) return { ...NO_PLAN, text: effect };
+    if (hasDangers !== true) return { ...NO_PLAN, text: await this.#lbctl.read(planWords) };
+    return JSON.parse(await this.#lbctl.read([...planWords, ...JSON_FORMAT]));
   }
 
   /** Updates the open task, unless the user has closed it meanwhile. */
@@ -104,9 +119,11 @@ export interface Task {
   readonly effect?: string;
   /** Words after `lbctl` that show what it would do. */
   readonly planWords?: readonly string[];
+  /** True if the JSON of the plan has its `text` and its `dangers`. */
+  readonly hasDangers?: true;
   /** Words after `lbctl` that do it. */
   readonly words: readonly string[];
-  /** True when clients are left without service. */
+  /** True if the status shows already that clients would be left without service. */
   readonly isGrave?: boolean;
 }
 
@@ -149,7 +166,9 @@ export function listMoveTasks(
   const leaders = new Map(bonds.filter(([id, leader]) => id !== leader));
   const led = new Set(leaders.values());
   return [...places].flatMap(([id, one]) => {
-    const to = nodes.find(({ name, isOnline }) => isOnline && !one.nodes.includes(name));
+    const to = nodes.find(
+      ({ name, isOnline, isStandby }) => isOnline && !isStandby && !one.nodes.includes(name),
+    );
     if (to === undefined || leaders.has(id)) return [];
     const what = led.has(id) ? `${id} and what goes with it` : id;
     return [taskOf(`Move ${what} to ${to.name}`, ["resource", "move", id, to.name])];
@@ -173,7 +192,7 @@ export function listServerTasks({ resources }: ClusterStatus): readonly Task[] {
 
 function rollbackOf(name: string, given: readonly string[]): Task {
   const words = ["resource", "rollback", ...given];
-  return { name, planWords: [...words, "--plan"], words: [...words, "--yes"] };
+  return { name, planWords: [...words, "--plan", "--full"], words: [...words, "--yes"] };
 }
 
 export function listCleanupTasks({ failures, failcounts }: ClusterStatus): readonly Task[] {
@@ -192,7 +211,7 @@ export function listDrillTasks({ localNode, resources }: ClusterStatus): readonl
 }
 
 function taskOf(name: string, words: readonly string[]): Task {
-  return { name, planWords: [...words, "--plan"], words: [...words, "--wait"] };
+  return { name, planWords: [...words, "--plan"], hasDangers: true, words: [...words, "--wait"] };
 }
 
 function isMovable({ agent, clone, nodes }: ResourceStatus): boolean {

@@ -14,7 +14,7 @@ export interface PlotOptions {
 
 export function drawOutages(past: readonly PastFailover[], options: PlotOptions): JSX.Element {
   if (past.length === 0) {
-    return h("p", { class: "quiet" }, "No drills or failovers in the last 90 days.");
+    return h("p", { class: "quiet" }, "No drills or outages in the last 90 days.");
   }
   const plot = layOutOutages(past, options);
   const { width, height } = plot;
@@ -26,6 +26,7 @@ export function drawOutages(past: readonly PastFailover[], options: PlotOptions)
     ]),
     h("p", { class: "legend" }, [
       h("span", { class: "real" }, "● real"),
+      h("span", { class: "asked" }, "● asked for by a command"),
       h("span", { class: "drill" }, "◆ drill"),
       h("span", { class: "promise" }, "― promised maximum"),
     ]),

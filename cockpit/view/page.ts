@@ -2,7 +2,12 @@
 
 import { h, type JSX } from "preact";
 import { mergeCauses } from "../../agent/core/inspection/index.ts";
-import { commandOf, type Finding, listAddresses } from "../../agent/core/model/index.ts";
+import {
+  commandOf,
+  type Finding,
+  listAddresses,
+  withoutNumber,
+} from "../../agent/core/model/index.ts";
 import { groupBy } from "../../base/index.ts";
 import type { TimelineLine } from "../../ctl/render/history/render-timeline.ts";
 import { type HostClock, hostClock, type PairFacts, type PairStatus } from "../live/follow-pair.ts";
@@ -19,6 +24,7 @@ import { drawOutages } from "../outages/draw-outages.ts";
 import { drawPair } from "../picture/draw-pair.ts";
 import { SIGNS } from "../picture/view-clients.ts";
 import { viewPair } from "../picture/view-pair.ts";
+import { type Actions, renderDialog } from "./task-dialog.ts";
 import { renderWatch } from "./watch-table.ts";
 
 export interface PageFacts {
@@ -26,7 +32,6 @@ export interface PageFacts {
   readonly task: OpenTask | null;
   /** Width of the page, in pixels. */
   readonly room: number;
-  readonly nowMs: number;
 }
 
 /** From this width on, the timeline is shown in a column of its own. */
@@ -38,7 +43,7 @@ const CARD_EDGES = 34;
 const PICTURE_MIN = 260;
 
 /** Renders the page, which keeps no state of its own. */
-export function renderPage({ pair, task, room, nowMs }: PageFacts, actions: Actions): JSX.Element {
+export function renderPage({ pair, task, room }: PageFacts, actions: Actions): JSX.Element {
   const { status, lost } = pair;
   if (status === null) {
     return lost === ""
@@ -48,6 +53,8 @@ export function renderPage({ pair, task, room, nowMs }: PageFacts, actions: Acti
   const isWide = room >= WIDE_FROM;
   const width = Math.max(PICTURE_MIN, room - CARD_EDGES - (isWide ? TIMELINE_WIDTH : 0));
   const clock = hostClock(status.timeZone);
+  // The browser's clock may be wrong.
+  const plot = { width, nowMs: status.nowWallMs, clock };
   return h("div", { class: isWide ? "wide" : "" }, [
     h("div", {}, [
       lost === "" ? null : renderLost(clock.time(status.nowWallMs), lost),
@@ -57,7 +64,7 @@ export function renderPage({ pair, task, room, nowMs }: PageFacts, actions: Acti
       renderWatch(status, pair.certificates, clock),
       h("section", { class: "card", "aria-labelledby": "outages" }, [
         h("h2", { id: "outages" }, "How long clients were without service"),
-        pair.past === null ? renderReading(pair) : drawOutages(pair.past, { width, nowMs, clock }),
+        pair.past === null ? renderReading(pair) : drawOutages(pair.past, plot),
       ]),
     ]),
     h("section", { class: "card", "aria-labelledby": "timeline" }, [
@@ -111,7 +118,7 @@ function renderVerdict({ verdictParts }: PairStatus): JSX.Element {
 
 function renderFindings(status: PairStatus): JSX.Element | null {
   const findings = mergeCauses(status, status.findings);
-  if (findings.length === 0) return null;
+  if (findings.length + status.failures.length === 0) return null;
   // A fault of the service has the colour of the first line: red only if that is red.
   const service = status.verdictParts.tone === "bad" ? "bad" : "warning";
   const tones = { service, failover: "warning", nothing: "off" };
@@ -121,6 +128,7 @@ function renderFindings(status: PairStatus): JSX.Element | null {
       "ul",
       { class: "findings" },
       findings.map((one) => renderFinding(one, tones[one.affects])),
+      status.failures.map(renderFailure),
     ),
   ]);
 }
@@ -130,6 +138,15 @@ function renderFinding(finding: Finding, tone: string): JSX.Element {
   return h("li", { class: tone, key: `${code} ${text}` }, [
     text,
     found === null ? null : h("div", {}, [`${found.label}: `, h("code", {}, found.command)]),
+  ]);
+}
+
+/** A failure counts towards a move until it is cleaned up, even if the resource has recovered. */
+function renderFailure({ resource, operation, node }: PairStatus["failures"][number]): JSX.Element {
+  const id = withoutNumber(resource);
+  return h("li", { class: "off", key: `${resource} ${operation} ${node}` }, [
+    `The ${operation} of ${id} has failed on ${node}`,
+    h("div", {}, ["once the cause is fixed: ", h("code", {}, `lbctl resource cleanup ${id}`)]),
   ]);
 }
 
@@ -172,7 +189,7 @@ function renderDays(lines: readonly TimelineLine[], clock: HostClock) {
   ]);
 }
 
-// The buttons of the tasks, and the dialog that they open.
+// The buttons of the tasks.
 
 /** Most buttons of one kind; the rest are folded away. */
 const BUTTONS_MAX = 6;
@@ -196,7 +213,7 @@ function renderTasks(
     ["Servers", listServerTasks(status)],
     ["Drills", drills],
   ];
-  return h("div", { class: "tasks" }, [
+  return h("div", { class: "tasks", tabIndex: -1 }, [
     groups
       .filter(([, tasks]) => tasks.length > 0)
       .map(([name, tasks]) =>
@@ -218,64 +235,4 @@ function renderDrillHint({ localNode, nodes, resources }: PairStatus): JSX.Eleme
   if (!isServing || other === undefined) return null;
   const text = `To try a failover, open this page on ${other.name}: the passive host measures it.`;
   return h("p", { class: "quiet" }, text);
-}
-
-const TITLES: Readonly<Record<OpenTask["phase"], string>> = {
-  planning: "Checking what it would do…",
-  asking: "This would happen:",
-  running: "Under way…",
-  done: "Done.",
-  refused: "It failed:",
-};
-
-/** Actions that the user can take. */
-export interface Actions {
-  open(task: Task): void;
-  agree(): void;
-  stop(): void;
-  close(): void;
-}
-
-/** Renders the open task; Escape closes it, unless its command runs. */
-function renderDialog(open: OpenTask, actions: Actions): JSX.Element {
-  const { task, phase, text, hasChanged } = open;
-  const onCancel = (event: Event): void => {
-    event.preventDefault();
-    if (phase !== "running") actions.close();
-  };
-  const title = hasChanged ? "The pair has changed in the meantime. Now this would happen:" : null;
-  return h("dialog", { ref: showModal, tabIndex: -1, onCancel, "aria-labelledby": "task" }, [
-    h("h2", { id: "task" }, task.name),
-    h("p", { class: "command" }, [h("code", {}, ["lbctl", ...task.words].join(" "))]),
-    h("div", { "aria-live": "polite", class: phase }, [
-      h("p", {}, title ?? TITLES[phase]),
-      text === "" ? null : h("pre", { tabIndex: 0 }, text.trimEnd()),
-    ]),
-    h("div", { class: "buttons" }, listButtons(open, actions)),
-  ]);
-}
-
-function listButtons({ task, phase }: OpenTask, actions: Actions): readonly JSX.Element[] {
-  const button = (text: string, onClick: () => void, kind = ""): JSX.Element =>
-    h("button", { type: "button", class: kind, onClick, key: text }, text);
-  switch (phase) {
-    case "planning":
-      return [button("Cancel", actions.close)];
-    case "asking":
-      return [
-        button("Cancel", actions.close),
-        button(task.name, actions.agree, task.isGrave === true ? "main grave" : "main"),
-      ];
-    case "running":
-      return task.words[0] === "drill" ? [button("End the drill now", actions.stop)] : [];
-    case "done":
-    case "refused":
-      return [button("Close", actions.close)];
-  }
-}
-
-/** Keeps the focus inside the dialog. Closing returns it to the button that opened the dialog. */
-function showModal(element: HTMLDialogElement | null): (() => void) | undefined {
-  element?.showModal();
-  return () => element?.close();
 }

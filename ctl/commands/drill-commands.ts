@@ -39,7 +39,11 @@ export const DRILL_COMMAND: CommandSpec = {
     {
       name: "history",
       summary: "show past drills and real failovers, and how long clients were without service",
-      options: [["--since <time>", "start time: 30d or 2026-12-23; by default 90d"], FORMAT],
+      options: [
+        ["--since <time>", "start time: 30d or 2026-12-23; by default 90d"],
+        ["--all", "also the outages that commands have caused"],
+        FORMAT,
+      ],
       run: showPast,
     },
     {
@@ -90,8 +94,8 @@ function showPast(call: Call): Promise<void> {
   return call.withAgent(async (agent) => {
     const { events, outages } = await readHistory(agent, sinceMs);
     const { joinPast, renderPast } = await import("../drill/render-drill.ts");
-    const facts = joinPast(listDrills(events), listFailovers(events, outages));
-    call.show(facts, renderPast);
+    const past = joinPast(listDrills(events), listFailovers(events, outages));
+    call.show(call.has("all") ? past : past.filter(({ kind }) => kind !== "asked"), renderPast);
   });
 }
 

@@ -1,4 +1,9 @@
-import { type Failover, type PastDrill, renderSeconds } from "../../agent/core/journal/index.ts";
+import {
+  type Failover,
+  isCommand,
+  type PastDrill,
+  renderSeconds,
+} from "../../agent/core/journal/index.ts";
 import type { DrillScenario } from "../../agent/core/model/index.ts";
 import { renderDay, renderTime } from "../render/history/render-timeline.ts";
 import type { DrillPlan, DrillReport } from "./run-drill.ts";
@@ -61,7 +66,8 @@ export function renderReport(report: DrillReport): string {
 
 /** One line of the history. */
 export interface PastFailover {
-  readonly kind: "drill" | "real";
+  /** `asked`: a command has caused the outage. */
+  readonly kind: "drill" | "real" | "asked";
   /** The scenario of a drill, or the resources that were down. */
   readonly what: string;
   readonly node: string;
@@ -73,7 +79,7 @@ export interface PastFailover {
   readonly problem: string;
 }
 
-/** Drills and real failovers in one list, newest first. */
+/** Drills and other outages in one list, newest first. */
 export function joinPast(
   drills: readonly PastDrill[],
   failovers: readonly Failover[],
@@ -82,17 +88,17 @@ export function joinPast(
     const { scenario: what, node, by, fromWallMs, outageMs, promisedMs, problem } = one;
     return { kind: "drill", what, node, by, fromWallMs, outageMs, promisedMs, problem };
   });
-  const isWanted = ({ fromWallMs, chain }: Failover): boolean =>
-    drills.some((one) => one.fromWallMs <= fromWallMs && fromWallMs <= (one.untilWallMs ?? 0)) ||
-    ["cibCommitted", "commandGiven"].includes(chain[0]?.code ?? "");
-  const unwanted = failovers.filter((failover) => !isWanted(failover));
-  const real = unwanted.map(({ outages, fromWallMs, untilWallMs }): PastFailover => {
+  const isOfDrill = ({ fromWallMs }: Failover): boolean =>
+    drills.some((one) => one.fromWallMs <= fromWallMs && fromWallMs <= (one.untilWallMs ?? 0));
+  const others = failovers.filter((failover) => !isOfDrill(failover));
+  const real = others.map(({ outages, chain, fromWallMs, untilWallMs }): PastFailover => {
+    const kind = isCommand(chain[0]) ? "asked" : "real";
     const names = [...new Set(outages.map(({ resource }) => resource))];
     const outageMs = untilWallMs === null ? null : untilWallMs - fromWallMs;
     const node = outages[0]?.node ?? "";
     const problem = untilWallMs === null ? "not over" : "";
     const rest = { by: "", promisedMs: null, problem };
-    return { kind: "real", what: names.join(", "), node, fromWallMs, outageMs, ...rest };
+    return { kind, what: names.join(", "), node, fromWallMs, outageMs, ...rest };
   });
   return [...tried, ...real].sort((a, b) => b.fromWallMs - a.fromWallMs);
 }

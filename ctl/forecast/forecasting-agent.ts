@@ -161,6 +161,18 @@ export async function announceCommand(
   await announceAndAsk(audience, { forecast, listHazards, isRefusedByHazards: isRestart });
 }
 
+/**
+ * For a plan: the warnings of a command that would leave clients without service. Something would
+ * run nowhere, or would start on a node that is not ready.
+ */
+export async function listDangers(agent: AgentClient, impact: Impact): Promise<readonly string[]> {
+  const starts = listStarts(impact);
+  if (agent.isForReaders !== true) await inspectTargets(agent, starts, INSPECTION_MAX_MS);
+  const hazards = await hazardsOf(agent, starts);
+  const isStopping = impact.disruptions.some(({ isLast, isAskedFor }) => isLast && !isAskedFor);
+  return [...(isStopping ? [renderSideEffects(impact)] : []), ...hazards.map(({ text }) => text)];
+}
+
 /** Asks for the state of the nodes only when something starts there. */
 async function hazardsOf(
   agent: AgentClient,

@@ -17,11 +17,12 @@ import {
   type SchedulerInput,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import { assert, hideSecrets } from "../../../base/index.ts";
+import { assert, hideSecrets, visibleLine } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import type { Note } from "../../cib-xml/index.ts";
 import { CtlError, EXIT, failed, refusedBy } from "../../ctl-error.ts";
-import { type Audience, forecastingAgent } from "../../forecast/forecasting-agent.ts";
+import { type Audience, forecastingAgent, listDangers } from "../../forecast/forecasting-agent.ts";
+import { type Intent, intentOfChanges, intentOfCommand } from "../../forecast/intent.ts";
 import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
 import type { PlannedEffects } from "../../what-if/index.ts";
@@ -61,7 +62,9 @@ function planningAgent(call: Call, agent: AgentClient): AgentClient {
       // Any other change is spelled out in its command line.
       const isWhole = changes.some(({ kind }) => kind === "replaceConfiguration");
       const compared = isWhole && { compared: await compare(agent, present.cib, changed.cib) };
-      return showPlan(call, { present, changed, notes, ...compared });
+      const nodes = present.nodes.map(({ name }) => name);
+      const intent = intentOfChanges(changes, present.cib, nodes);
+      return showPlan(call, agent, { present, changed, intent, notes, ...compared });
     },
     runCommand: async (command) => {
       const [present, status, { supposeCommand, tellCommand }] = await Promise.all([
@@ -77,7 +80,8 @@ function planningAgent(call: Call, agent: AgentClient): AgentClient {
         const told = { ...plan, effects: tellCommand(plan.effects, command, present) };
         return rolls ? rollPlan(told, status, command) : told;
       };
-      return showPlan(call, { present, changed, notes: [], tell });
+      const intent = intentOfCommand(command, present.cib, status.localNode);
+      return showPlan(call, agent, { present, changed, intent, notes: [], tell });
     },
   };
 }
@@ -130,6 +134,7 @@ function isKnownResource({ cib, histories }: SchedulerInput, id: ResourceId): bo
 interface PlanInQuestion {
   readonly present: SchedulerInput;
   readonly changed: SchedulerInput;
+  readonly intent: Intent;
   readonly notes: readonly string[];
   readonly compared?: Compared;
   /** Adjusts the effects with facts that only the command has. */
@@ -138,16 +143,23 @@ interface PlanInQuestion {
 
 async function showPlan(
   call: Call,
-  { present, changed, notes, compared, tell = (effects) => effects }: PlanInQuestion,
+  agent: AgentClient,
+  { present, changed, intent, notes, compared, tell = (effects) => effects }: PlanInQuestion,
 ): Promise<never> {
-  const { planEffects } = await import("../../what-if/index.ts");
+  const [{ planEffects }, { judgeImpact }, { renderPlan }] = await Promise.all([
+    import("../../what-if/index.ts"),
+    import("../../forecast/judge-impact.ts"),
+    import("../../render/transition/render-transition.ts"),
+  ]);
   const effects = tell(planEffects(present, changed));
+  const dangers = await listDangers(agent, judgeImpact(present, changed, intent));
+  const text = renderPlan(effects);
   if (call.isJson()) {
-    call.terminal.data(renderJson(hideSecrets({ notes, ...compared, ...effects })));
+    call.terminal.data(renderJson(hideSecrets({ notes, ...compared, ...effects, dangers, text })));
   } else {
-    const { renderPlan } = await import("../../render/transition/render-transition.ts");
     if (compared !== undefined) call.terminal.out(renderCompared(compared));
-    call.terminal.out(renderPlan(effects));
+    call.terminal.out(text);
+    for (const danger of dangers) call.terminal.err(`Warning: ${visibleLine(danger)}`);
     // Only warnings and removals: notes about additions belong to a change that was really made.
     const shown = notes.filter(
       (note) => isReleasedWord("warning-note", note) || isReleasedWord("removal-note", note),

@@ -1,7 +1,7 @@
 /** Cockpit on a host of the lab, and a real browser beside it. */
 import { execFileSync } from "node:child_process";
 import { chmodSync, existsSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { type Host, killGroup, type Lab } from "../index.ts";
 import { repositoryRoot } from "../repository-root.ts";
@@ -9,8 +9,8 @@ import { must, run, untilTrue } from "./pair.ts";
 
 /** Where Debian and Enterprise Linux have it; it is on no PATH. */
 const SERVERS = ["/usr/lib/cockpit/cockpit-ws", "/usr/libexec/cockpit-ws"];
-/** Cockpit looks for pages in the folder `cockpit` of each of these. */
-const PAGES = "/var/lib/cockpit-pages";
+/** Where Cockpit looks for pages that no package has installed. */
+const PAGES = "/usr/local/share/cockpit";
 /** Nothing in the lab answers what a browser asks its maker for. */
 export const QUIET = [
   "--disable-gpu",
@@ -21,24 +21,32 @@ export const QUIET = [
   "--disable-sync",
 ];
 
-/** A server for one session, which needs no login and ends some seconds after its last page. */
+/** The user of a session that needs no login; null: Cockpit asks for name and password. */
+type SessionUser = string | null;
+
+/** Cockpit's web server. One without a login ends some seconds after its last page. */
 export class CockpitServer {
   readonly #host: Host;
   readonly #server: ReturnType<Host["spawn"]>;
   readonly #origin: string;
+  readonly #hasLogin: boolean;
 
-  /** `user`: the one whose rights the session has. */
-  constructor(host: Host, { port, user }: { readonly port: number; readonly user: string }) {
+  constructor(host: Host, { port, user }: { readonly port: number; readonly user: SessionUser }) {
     const program = SERVERS.find(existsSync);
     if (program === undefined) throw new Error("no cockpit-ws here: scripts/setup.sh test");
     this.#host = host;
     this.#origin = `http://127.0.0.1:${port}`;
-    const links = `mkdir -p ${PAGES}/cockpit && ln -sfn ${repositoryRoot()}/dist/cockpit`;
-    const serve = `${program} --local-session=cockpit-bridge --address=127.0.0.1 --port=${port}`;
-    const line =
-      `${links} ${PAGES}/cockpit/lb-cluster && cd / && ` +
-      `exec setpriv --reuid=${user} --regid=$(id -g ${user}) --clear-groups ` +
-      `env XDG_DATA_DIRS=${PAGES}:/usr/share ${serve}`;
+    this.#hasLogin = user === null;
+    // The checkout may lie where root alone can read.
+    const install = `mount -t tmpfs -o mode=755 pages ${dirname(PAGES)} && mkdir ${PAGES} &&
+      cp -r ${repositoryRoot()}/dist/cockpit ${PAGES}/lb-cluster && chmod -R go+rX ${PAGES}`;
+    const listen = `${program} --address=127.0.0.1 --port=${port}`;
+    const serve =
+      user === null
+        ? `${listen} --no-tls`
+        : `setpriv --reuid=${user} --regid=$(id -g ${user}) --clear-groups ` +
+          `${listen} --local-session=cockpit-bridge`;
+    const line = `[ -d ${PAGES}/lb-cluster ] || { ${install}; } && cd / && exec ${serve}`;
     this.#server = host.spawn("sh", ["-c", line]);
   }
 
@@ -46,7 +54,9 @@ export class CockpitServer {
   async address(): Promise<string> {
     const address = `${this.#origin}/cockpit/@localhost/lb-cluster/index.html`;
     await untilTrue("Cockpit has the page", async () => {
-      return (await run(this.#host, `curl -fs ${address}`)).status === 0;
+      return (
+        (await run(this.#host, `curl -fs ${this.#hasLogin ? this.#origin : address}`)).status === 0
+      );
     });
     return address;
   }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
 import { GUIDE_COMMANDS, type Host, killGroup } from "../index.ts";
+import { supervise } from "./mock-supervisor.ts";
 import {
   agentPid,
   configOf,
@@ -182,16 +183,6 @@ suite("pair: lbctl drill of what only a supervisor or a boot brings back", funct
   suiteTeardown(async () => {
     await pair?.lab.close();
   });
-
-  /** A mock of systemd: it starts the agent again, and a reset only leaves a mark for the test. */
-  async function supervise(host: Host): Promise<void> {
-    const mock = "printf '#!/bin/sh\\necho \"$@\" >/run/asked\\n' >/run/mock; chmod 755 /run/mock";
-    await must(host, `${mock}; mount --bind /run/mock $(command -v systemctl)`);
-    await must(host, "systemctl mocked && grep -q mocked /run/asked && rm /run/asked");
-    const isGone = "! kill -0 $(cat /run/lb-cluster/agent.pid) 2>/dev/null";
-    const start = "NOTIFY_SOCKET=/run/none lbctl cluster start";
-    host.spawn("sh", ["-c", `while :; do if ${isGone}; then ${start}; fi; sleep 0.05; done`]);
-  }
 
   async function untilReady(): Promise<{ readonly active: Host; readonly passive: Host }> {
     const active = await untilServing(pair);
