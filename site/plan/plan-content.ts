@@ -136,6 +136,12 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
   const isListed = (path: string) => findInnermost(tops, path) && !findInnermost(unlisted, path);
   const placeOf = openDataFinder(layout);
   const data = applyChanges(target.data, changes[target.node] ?? []);
+  // A replacement host never had the base of its predecessor, so its own file is no later edit.
+  const isReplacement = survey.list.inForce === 0 && !survey.isUndeployed;
+  const isUnrelated = (path: string): boolean =>
+    isReplacement &&
+    theirs.has(path) &&
+    [ours, common].every((files) => !isSameEntry(theirs.get(path), files.get(path)));
   const plan: ContentPlan = {
     changes,
     folders: [...source.files.values(), ...source.data.values()].filter(
@@ -153,7 +159,7 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
       const [entry, base] = [ours.get(path), common.get(path)];
       const written = placeOf(path) && source.data.get(path);
       if (written && isSameEntry(written, data.get(path))) return written;
-      if (entry === undefined && !theirs.has(path)) return [];
+      if ((entry === undefined && !theirs.has(path)) || isUnrelated(path)) return [];
       if (entry === undefined || !isSameEntry(entry, theirs.get(path))) return base ?? [];
       // A copy does not have the ACL of its original, so the scans count.
       const [here, there] = [source.files.get(path), target.files.get(path)];
@@ -162,7 +168,7 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
     removed: [...common.keys()].filter((path) =>
       placeOf(path)
         ? target.data.has(path) && !data.has(path)
-        : isListed(path) && !ours.has(path) && !theirs.has(path),
+        : isUnrelated(path) || (isListed(path) && !ours.has(path) && !theirs.has(path)),
     ),
   };
   const rewritten = [...moving].filter(
