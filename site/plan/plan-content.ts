@@ -136,12 +136,7 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
   const isListed = (path: string) => findInnermost(tops, path) && !findInnermost(unlisted, path);
   const placeOf = openDataFinder(layout);
   const data = applyChanges(target.data, changes[target.node] ?? []);
-  // A replacement host never had the base of its predecessor, so its own file is no later edit.
-  const isReplacement = survey.list.inForce === 0 && !survey.isUndeployed;
-  const isUnrelated = (path: string): boolean =>
-    isReplacement &&
-    theirs.has(path) &&
-    [ours, common].every((files) => !isSameEntry(theirs.get(path), files.get(path)));
+  const isUnrelated = openUnrelatedTest(survey, theirs, [ours, common]);
   const plan: ContentPlan = {
     changes,
     folders: [...source.files.values(), ...source.data.values()].filter(
@@ -192,6 +187,18 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
     unread: undone === undefined ? large : [],
     rivals: parts.flatMap((one) => one.rivals),
   };
+}
+
+/**
+ * Returns a test for the files that a replacement host keeps in a version of its own. It never had
+ * the base of its predecessor, so they must not look like later edits.
+ */
+function openUnrelatedTest(survey: ContentSurvey, own: Files, known: readonly Files[]) {
+  const isReplacement = survey.list.inForce === 0 && !survey.isUndeployed;
+  return (path: string): boolean =>
+    isReplacement &&
+    own.has(path) &&
+    known.every((files) => !isSameEntry(own.get(path), files.get(path)));
 }
 
 /** Names that are not UTF-8 and that the target lacks, and changes that its links keep out. */
