@@ -187,7 +187,9 @@ const KEPT = {
   command: "the command that was typed, or an empty string",
 };
 
-const PLAN: Texts<PlannedEffects & Record<"notes" | "isChanged" | "difference", unknown>> = {
+type PlanExtra = "notes" | "isChanged" | "difference" | "dangers" | "text";
+
+const PLAN: Texts<PlannedEffects & Record<PlanExtra, unknown>> = {
   notes: "warnings, and side effects on the configuration",
   isChanged: "for `cib import` and `config restore`: true if the configuration would change",
   difference: "for the same commands: the lines that would change, as a unified diff",
@@ -199,6 +201,10 @@ const PLAN: Texts<PlannedEffects & Record<"notes" | "isChanged" | "difference", 
   blocked: "decisions that could not be carried out then, with the members of `steps[].decisions`",
   usualTotalMs: "usual time until the last operation has ended, or null if unknown",
   comesToRest: "false: the cluster would never become stable",
+  dangers:
+    "warnings that clients would be left without service: something would run nowhere, or on a " +
+    "node that is not ready",
+  text: "the plan as it is printed for people",
 };
 
 const EXAMINATION: Texts<Examination> = {
@@ -260,7 +266,7 @@ const INTERRUPTION: Texts<Interruption> = {
 };
 
 const PAST_FAILOVER: Texts<PastFailover> = {
-  kind: "`drill` or `real`",
+  kind: "`drill` or `real`; with `--all` also `asked`, for an outage that a command has caused",
   what: "the scenario, or the resources that were away",
   node: "the node that failed or was targeted",
   by: "who started the drill; empty for a real failover",
