@@ -61,6 +61,9 @@ export function renderBackends({ nodes, backends }: BackendList): string {
     ...(backends.some(({ control }) => control !== "files")
       ? ["To change one: lbctl backend drain|disable|enable NAME"]
       : []),
+    ...(backends.some(({ control }) => control === "lines")
+      ? ["httpd needs a few more lines for that, which the first order offers to deploy"]
+      : []),
   ];
   return joinSections([...(tables.length === 0 ? [["No server has backends"]] : tables), notes]);
 }

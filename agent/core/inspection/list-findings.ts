@@ -291,7 +291,9 @@ function tellProblem(
   const found = `${resource}: ${problem}`;
   if (finding.code === "revision-missing") {
     const effect =
-      state === "active" ? "serves older files" : "gets no planned move, and has older files";
+      state === "active"
+        ? "serves older files"
+        : "has older files, and takes over only after a failure";
     const summary = `${node} lacks a revision of ${resource}`;
     return [{ ...finding, summary, text: `${node} ${effect}: ${problem}` }];
   }

@@ -335,6 +335,8 @@ async function take(
       return null;
     case "doubt": {
       for (const line of renderDoubts(news.pages)) terminal.out(line);
+      if (call.has("yes") && news.areRemoved)
+        terminal.out("That is accepted, because the new files no longer name those paths.");
       if (call.has("yes")) return news.areRemoved;
       return (await terminal.ask?.("Is that intended? [y/N] ")) === true;
     }
