@@ -50,6 +50,7 @@ import { listDrafts, noteRefused } from "./drafts.ts";
 import { canEject } from "./ejecting-pages.ts";
 import { readBrought } from "./from-folder.ts";
 import { findOutdated } from "./joining-host.ts";
+import { findLater } from "./later-files.ts";
 import { listObjections, nameWays, tryAhead } from "./look-ahead.ts";
 import { findNewRoots, findSharedRoots } from "./new-roots.ts";
 import { planProbeCommand } from "./probe-command.ts";
@@ -315,8 +316,11 @@ async function surveyContent(
   const content = { ...scans, list, isUndeployed, moving: new Set<string>(), isRecent };
   const isTargetServing = holders.includes(agreed.target.node);
   const history = { revisions: pair.revisions, hasOrigins: answersOrigins(lists[0]) };
-  const outdated = list.inForce === 0 && { outdated: await findOutdated(host, content, history) };
-  return { ...pair, published, content: { ...content, isTargetServing, ...outdated } };
+  const ages =
+    list.inForce === 0
+      ? { outdated: await findOutdated(host, content, history) }
+      : history.hasOrigins && { later: await findLater(host, content) };
+  return { ...pair, published, content: { ...content, isTargetServing, ...ages } };
 }
 
 /**

@@ -54,6 +54,8 @@ export interface ContentSurvey {
   readonly list: RevisionList;
   /** For such a target, the files that may be replaced or removed; see `findOutdated`. */
   readonly outdated?: ReadonlySet<string>;
+  /** For another target, its files in new places that are newer than the source's. */
+  readonly later?: ReadonlySet<string>;
   /** True if neither host has had one. They may have served the site together all the same. */
   readonly isUndeployed: boolean;
   /** True if clients use the target. It then gets none of the source's data. */
@@ -266,29 +268,31 @@ export function openScans(
 
 type Scans = ReturnType<typeof openScans>;
 
-function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) {
-  const { list, layout } = survey;
-  const { common } = request;
-  const { source, target } = scans;
+/** The included places that no revision has had. Their source decides, but for later files. */
+export function listNewPlaces({ list, source }: ContentSurvey): readonly string[] {
   const { scope = { trees: [], shared: [], excluded: [] } } = list;
   const wasDeployed = (path: string): boolean =>
     scope.content?.some((top) => isWithin(path, top)) ||
     (isInTree(scope, path) && !isData(scope, path));
-  // Who includes a folder and deploys it has said which host's files count.
-  const added = survey.source.places.flatMap(({ path, real }) =>
-    wasDeployed(path) ? [] : [path, real],
-  );
+  return source.places.flatMap(({ path, real }) => (wasDeployed(path) ? [] : [path, real]));
+}
+
+function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) {
+  const { list, layout } = survey;
+  const { common } = request;
+  const { source, target } = scans;
+  const added = listNewPlaces(survey);
   const isJoin = list.inForce === 0;
+  const isChosen = (path: string): boolean =>
+    !isJoin && !survey.later?.has(path) && added.some((top) => isWithin(path, top));
   // Clients may have written to the host that serves them.
   const isAdded = (path: string): boolean =>
-    !isJoin &&
     !(survey.isTargetServing && target.files.get(path)?.kind === "file") &&
     source.files.has(path) &&
     !common.has(path) &&
-    added.some((top) => isWithin(path, top));
+    isChosen(path);
   const givesWay = isJoin ? openJoinTest(survey, scans, common) : () => false;
   const seeded = byPath(listSeeds(survey, scans, added));
-  const isChosen = (path: string): boolean => !isJoin && added.some((top) => isWithin(path, top));
   const carried = survey.isTargetServing ? [] : listCarried(layout, scans, common, isChosen);
   const isOfHost = ({ path, from, to }: ContentChange): boolean => {
     if (isGenerated(path) || isChallenge(path)) return true;
