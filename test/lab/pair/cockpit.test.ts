@@ -11,6 +11,7 @@ import {
   openPair,
   PATIENCE_MS,
   type Pair,
+  run,
   statusOf,
   untilQuiet,
   untilServing,
@@ -122,6 +123,8 @@ suite("pair: the page in Cockpit", function () {
          >/tmp/pid &
        while ! grep . /tmp/pid; do sleep 0.1; done`,
     );
+    // A warning that appears only after the first plan would make the page ask again.
+    await run(passive, "lbctl resource check");
     const name = `Put ${active.name} into standby`;
     await button(`${name}…`).click();
     await dialog().getByRole("button", { name }).click();
