@@ -124,4 +124,20 @@ suite("a rollback and the files outside the configuration", () => {
       ["1", "1", "2", "2"],
     );
   });
+
+  test("a plain one does not bring back what was removed from the release in use", async () => {
+    pair.writer = { users: [], open: [], code: [pair.site.at("app/current")] };
+    pair.put("ip1", { "app/r1/code": "1", "app/r1/old": "1", "app/current": "-> r1" });
+    await pair.deploy("ip1");
+    const revision = pair.store("ip1").readList("web").inForce;
+    pair.put("ip1", { "app/r1/old": null });
+    await pair.deploy("ip1");
+    pair.put("ip1", { "app/r1": null, "app/r2/code": "2", "app/current": "-> r2" });
+    await pair.deploy("ip1");
+    await pair.deploy("ip1", { revision });
+    assert.deepEqual(
+      [...onBoth("app/current/code"), ...onBoth("app/current/old")],
+      ["1", "1", false, false],
+    );
+  });
 });

@@ -30,22 +30,41 @@ export function chooseReach(
   patches: Patches,
   switches: readonly string[],
 ): Reach {
-  const isSwitch = ({ path, from, to }: ContentChange): boolean =>
-    from?.kind === "link" && to?.kind === "link" && switches.includes(path);
-  const formerReleases = patches
-    .flat()
-    .flatMap((one) => (isSwitch(one) && one.from ? targetOfLink(one.from) : []));
+  const isSwitch = (one: ContentChange): boolean =>
+    isBetweenLinks(one) && switches.includes(one.path);
+  const pruned = new Set(switches.flatMap((link) => listPruned(patches, link)));
   const isNamed = (path: string): boolean => contentPaths.some((top) => isWithin(path, top));
   // A link needs its release, and a file its folders, also if a deployment has removed them.
-  const isNeeded = ({ path, to }: ContentChange): boolean =>
-    to === null &&
-    (formerReleases.some((release) => isWithin(path, release)) ||
-      [...formerReleases, ...contentPaths].some((inner) => isWithin(inner, path)));
+  const isNeeded = (one: ContentChange): boolean =>
+    pruned.has(one) || (one.to === null && contentPaths.some((inner) => isWithin(inner, one.path)));
   return {
     takes: (one) => withContent === true || isSwitch(one) || isNamed(one.path) || isNeeded(one),
     removes: isNamed,
     replaces: (path) => contentPaths.includes(path),
   };
+}
+
+function isBetweenLinks({ from, to }: ContentChange): boolean {
+  return from?.kind === "link" && to?.kind === "link";
+}
+
+/**
+ * The removals from the release that a link goes back to, while it selected another. What was
+ * removed from the release in use was withdrawn on purpose, and stays away.
+ */
+function listPruned(patches: Patches, link: string): readonly ContentChange[] {
+  const switchIn = (patch: readonly ContentChange[]) => patch.find(({ path }) => path === link);
+  const former = patches.map(switchIn).find((one) => one && isBetweenLinks(one))?.from;
+  if (!former) return [];
+  const release = targetOfLink(former);
+  const isOfRelease = ({ path }: ContentChange): boolean =>
+    isWithin(path, release) || isWithin(release, path);
+  let isInUse = true;
+  return patches.flatMap((patch) => {
+    const switched = switchIn(patch);
+    if (switched) isInUse = switched.to?.kind === "link" && targetOfLink(switched.to) === release;
+    return isInUse ? [] : patch.filter((one) => one.to === null && isOfRelease(one));
+  });
 }
 
 /** The paths that a host has changed since the last of these deployments. */
