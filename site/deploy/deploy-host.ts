@@ -40,13 +40,13 @@ import { readCommonState, recordCommonState, toStored } from "../drift/baseline.
 import { type HostHistory, readMarks } from "../drift/reverted-host.ts";
 import {
   checkContent,
-  locateContent,
   readContent,
+  readWritingTimes,
   scanContent,
   storeContent,
 } from "../files/content-files.ts";
 import { digestFile } from "../files/read-entry.ts";
-import { inFolder, lstatOf, placeOf, unlessChanged, withOpen } from "../files/real-paths.ts";
+import { inFolder, placeOf, withOpen } from "../files/real-paths.ts";
 import { listContents, type RevisionStore } from "../files/revision-store.ts";
 import { findFiles, listSeeds, scanFiles } from "../files/scan-files.ts";
 import { listStockFiles } from "../files/stock-files.ts";
@@ -199,7 +199,7 @@ export interface Requests {
     },
     { readonly scan: string; readonly existing: readonly string[] },
   ];
-  /** The time at which each of these paths was written, and those that a distribution has put. */
+  /** The time at which each of these versions was written, and those that a distribution has put. */
   readonly origins: [
     {
       readonly layout: ContentLayout;
@@ -309,12 +309,10 @@ const ANSWERS: {
     const scan = host.store.write({ ...found, data });
     return { scan, existing: paths.filter((path) => fs.existsSync(path)) };
   },
-  origins: async (_host, { layout, entries, withStock }) => {
-    const locate = locateContent(layout);
-    const timeOf = ({ path }: FileEntry) => unlessChanged(() => lstatOf(locate(path)))?.mtimeMs;
-    const writtenAtMs = entries.map((one) => timeOf(one) ?? 0);
-    return { writtenAtMs, stock: withStock ? listStockFiles(entries) : [] };
-  },
+  origins: async (_host, { layout, entries, withStock }) => ({
+    writtenAtMs: readWritingTimes(layout, entries),
+    stock: withStock ? listStockFiles(entries) : [],
+  }),
   keep: async ({ store, closed }, { layout, entries }) => {
     checkContent(
       layout,

@@ -35,8 +35,9 @@ export async function findOutdated(
   if (!given.hasOrigins)
     return new Set(differing.flatMap(({ from, to }) => (to && isUndeployed ? from.path : [])));
   const entries = differing.map(({ from }) => from);
+  const offered = differing.map(({ from, to }) => to ?? from);
   const [ours, theirs] = await Promise.all([
-    ask(host, source.node, { kind: "origins", layout, entries, withStock: false }),
+    ask(host, source.node, { kind: "origins", layout, entries: offered, withStock: false }),
     ask(host, target.node, {
       kind: "origins",
       layout,

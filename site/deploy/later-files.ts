@@ -18,8 +18,9 @@ export async function findLater(host: Host, survey: ContentSurvey): Promise<Read
     return isRival && places.some((top) => isWithin(path, top));
   });
   if (entries.length === 0) return new Set();
+  const offered = entries.map((one) => ours.get(one.path) ?? one);
   const [here, there] = await Promise.all([
-    ask(host, source.node, { kind: "origins", layout, entries, withStock: false }),
+    ask(host, source.node, { kind: "origins", layout, entries: offered, withStock: false }),
     ask(host, target.node, { kind: "origins", layout, entries, withStock: true }),
   ]);
   const later = entries.filter(

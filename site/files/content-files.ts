@@ -18,7 +18,7 @@ import { type ContentLayout, type ContentScan, isUnnameable } from "../plan/cont
 import { isSameEntry } from "../plan/three-way.ts";
 import { isDatabase, readAtRest } from "./databases.ts";
 import { describeParents, describeWay, withAcls } from "./parent-folders.ts";
-import { kindOf, readHeld, readLabels, withPlainFile } from "./read-entry.ts";
+import { digestFile, kindOf, readHeld, readLabels, withPlainFile } from "./read-entry.ts";
 import {
   inFolder,
   inFolders,
@@ -146,6 +146,16 @@ export function storeContent(store: RevisionStore, layout: Places, entries: read
     );
   store.settle();
   return changed.map(({ path }) => path);
+}
+
+/** When each listed version was written. It is 0 for a file that has been written again since. */
+export function readWritingTimes(layout: Places, entries: readonly FileEntry[]): readonly number[] {
+  const locate = locateContent(layout);
+  const readTime = (held: string, { kind, content }: FileEntry) => {
+    const writtenAtMs = lstatOf(held)?.mtimeMs;
+    return kind !== "file" || digestFile(held) === content ? writtenAtMs : 0;
+  };
+  return inFolders(entries, ({ path }) => locate(path), readTime).map((time) => time ?? 0);
 }
 
 /**
