@@ -71,8 +71,8 @@ suite("what the page in Cockpit can do", () => {
     assert.deepEqual(wordsOf(listServerTasks(EXAMPLE_STATUS)), [
       "resource reload webserver",
       "resource restart webserver --wait",
-      "resource rollback webserver --yes",
-      "resource rollback webserver --with-content --yes",
+      "resource rollback webserver --full --yes",
+      "resource rollback webserver --with-content --full --yes",
     ]);
   });
 
@@ -86,7 +86,7 @@ suite("what the page in Cockpit can do", () => {
   });
 
   test("the plan of a rollback is whole, since the page cannot ask for more", () => {
-    assert.equal(listServerTasks(EXAMPLE_STATUS).at(-1)?.planWords?.at(-1), "--full");
+    assert.ok(listServerTasks(EXAMPLE_STATUS).at(-1)?.planWords?.includes("--full"));
   });
 
   test("a resource is cleaned up once, however often it has failed", () => {

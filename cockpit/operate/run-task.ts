@@ -191,8 +191,9 @@ export function listServerTasks({ resources }: ClusterStatus): readonly Task[] {
 }
 
 function rollbackOf(name: string, given: readonly string[]): Task {
-  const words = ["resource", "rollback", ...given];
-  return { name, planWords: [...words, "--plan", "--full"], words: [...words, "--yes"] };
+  // The command prints its plan again, and the page cannot ask for the rest of either.
+  const words = ["resource", "rollback", ...given, "--full"];
+  return { name, planWords: [...words, "--plan"], words: [...words, "--yes"] };
 }
 
 export function listCleanupTasks({ failures, failcounts }: ClusterStatus): readonly Task[] {

@@ -40,6 +40,17 @@ suite("the difference of a deployment", () => {
     });
   }
 
+  test("has every line of a long change", () => {
+    const store = new RevisionStore(folder);
+    const content = store.addBytes("Listen 80\n".repeat(500));
+    store.settle();
+    const files = byPath([
+      { path: "/s", kind: "folder", content: "", mode: 0o755, owner: "", label: "" },
+      { path: "/s/f", kind: "file", content, mode: 0o644, owner: "", label: "" },
+    ]);
+    assert.equal(showChange(store, "/s/f", byPath([]), files).length, 500);
+  });
+
   test("shows the mode of a folder only if that changes", () => {
     const withMode = (mode: number) =>
       byPath([{ path: "/s", kind: "folder", content: "", mode, owner: "a:b", label: "" }]);

@@ -10,7 +10,6 @@ import { isByProduct } from "../plan/by-products.ts";
 import { readBytes, TEXT_BYTES_MAX } from "./read-entry.ts";
 import type { RevisionStore } from "./revision-store.ts";
 
-const LINES_MAX = 200;
 const LINKS_MAX = 8;
 /** Content, and the copies that editors and package managers leave. No server loads these. */
 const CONTENT = /(?:\.(?:[cm]?[jt]sx?|map|php|p[lmy]|sh|html?|md|txt|bak|orig|rpm\w+|dpkg-\w+)|~)$/;
@@ -73,7 +72,6 @@ export function showChange(store: RevisionStore, path: string, ...sides: readonl
   const patch = structuredPatch("", "", before, after, "", "", { context: 1, timeout: 200 });
   return (patch?.hunks ?? [])
     .flatMap(({ newStart, lines }) => [...(newStart > 1 ? [`@@ line ${newStart}`] : []), ...lines])
-    .slice(0, LINES_MAX)
     .map((line) => withoutAssignedSecrets(line.slice(0, 300).replaceAll("\t", "  ")));
 }
 

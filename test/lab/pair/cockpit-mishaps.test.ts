@@ -180,6 +180,48 @@ suite("pair: mishaps on the page in Cockpit", function () {
     await must(passive, `lbctl node unstandby ${passive.name} --wait`);
   });
 
+  test("a standby has the time of its command, not that of an earlier standby", async () => {
+    for (const order of ["standby", "unstandby"]) {
+      for (const { name } of [passive, active])
+        await must(passive, `lbctl node ${order} ${name} --wait`);
+    }
+    // The page shows whole minutes.
+    const readMinute = async () => (await must(passive, "date +%H:%M")).trim();
+    const earlier = await readMinute();
+    await untilTrue("the next minute has begun", async () => (await readMinute()) !== earlier);
+    await untilQuiet(pair);
+    const name = standbyOf(passive);
+    const from = await readMinute();
+    try {
+      await confirm(name);
+      await button("Close").click();
+      const heading = page.getByRole("heading", { level: 1 }).getByText(/in standby since/);
+      const [, shown = ""] =
+        /in standby since (\d\d:\d\d)/.exec(`${await heading.textContent()}`) ?? [];
+      assert.ok([from, await readMinute()].includes(shown), `since ${shown}, typed at ${from}`);
+    } finally {
+      await must(passive, `lbctl node unstandby ${passive.name} --wait`);
+    }
+  });
+
+  test("a long plan is shown whole, before and after its command", async () => {
+    await must(passive, `seq -f '# remark %g.' 200 >>${NGINX} && lbctl resource deploy --yes`);
+    const name = "Roll webserver's configuration back";
+    const assertWhole = async () => {
+      const text = (await dialog().locator("pre").textContent()) ?? "";
+      assert.doesNotMatch(text, /--full/);
+      assert.equal(text.match(/-# remark \d+\./g)?.length, 200);
+    };
+    await button(`${name}…`).click();
+    await dialogSays("This would happen:");
+    await assertWhole();
+    const box = await button(name).boundingBox();
+    assert.ok(box && box.y + box.height <= (page.viewportSize()?.height ?? 0), "no button in view");
+    await button(name).click();
+    await dialogSays("Done.");
+    await assertWhole();
+  });
+
   test("a failure that has recovered is listed until it is cleaned up", async () => {
     await must(passive, "kill -KILL $(cat /run/nginx.pid)");
     const failure = page.getByText(`The monitor of webserver has failed on ${passive.name}`);
