@@ -217,7 +217,7 @@ const EXAMINATION: Texts<Examination> = {
   ways:
     "`{from, to, port, group, arrives, lossPercent, bytesMax}` each; `arrives` is null where the " +
     "other host was never heard. Empty: the agents run, and watch the links",
-  newerDefaults: "always empty. In 0.9.0 its entries have `setting`, `gain`, `price` and `command`",
+  newerDefaults: "always empty; an entry would have `setting`, `gain`, `price` and `command`",
   advice: "optional improvements, one sentence each; absent if no agent was asked",
   roundTrips: "`{local, peer, quickestMs, usualMs, longestMs}` for each link",
   findings: "the most urgent first",

@@ -152,7 +152,7 @@ export const PROPERTY_ROWS = {
     type: { kind: "paths" },
     default: "",
     isNotInPacemaker: true,
-    description: "paths that the service watch probes; by default the proxied ones",
+    description: "paths that the service watch probes; by default it probes /",
   },
   "service-watch-skip": {
     type: { kind: "portsAndPaths" },
