@@ -199,7 +199,7 @@ export interface Requests {
     },
     { readonly scan: string; readonly existing: readonly string[] },
   ];
-  /** The time at which each of these versions was written, and those that a distribution has put. */
+  /** When each of these versions was written, and those that a distribution has put there. */
   readonly origins: [
     {
       readonly layout: ContentLayout;
