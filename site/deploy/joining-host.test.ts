@@ -33,6 +33,13 @@ suite("the content of a joining host", () => {
     assert.deepEqual(unmet, ["www/orders"]);
   });
 
+  test("a first join keeps a file that was written in the same tick of the clock", async () => {
+    pair.put("ip2", { "www/orders": "its own" });
+    for (const host of ["ip1", "ip2"] as const) dateBack(host, "www/orders");
+    const { unmet } = await join();
+    assert.deepEqual([read("www/orders"), unmet], [["its own"], ["www/orders"]]);
+  });
+
   test("a first join also replaces a newer start page", async () => {
     pair.put("both", { "www/index.html": "the site" });
     pair.put("ip2", { "www/index.html": "it works" });

@@ -46,7 +46,7 @@ export async function findOutdated(
     }),
   ]);
   const older = differing.flatMap(({ from, to }, at) => {
-    const isOlder = (theirs.writtenAtMs[at] ?? 0) <= (ours.writtenAtMs[at] ?? 0);
+    const isOlder = (theirs.writtenAtMs[at] ?? 0) < (ours.writtenAtMs[at] ?? 0);
     const isStartPage = source.served.includes(from.path.replace(START_PAGE, ""));
     return to !== null && isUndeployed && (isOlder || isStartPage) ? from.path : [];
   });

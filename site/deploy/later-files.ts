@@ -1,6 +1,6 @@
 /**
- * Finds the files of a newly included place that the target has written after the source. That host
- * may have served before, and a deployment includes a new root by itself, so they are not replaced.
+ * Finds the files of a newly included place that the target has written no earlier than the source.
+ * That host may have served before, and a deployment includes a new root by itself, so they stay.
  */
 import { byPath } from "../../agent/core/deployment/index.ts";
 import { isWithin } from "../../base/index.ts";
@@ -24,7 +24,7 @@ export async function findLater(host: Host, survey: ContentSurvey): Promise<Read
     ask(host, target.node, { kind: "origins", layout, entries, withStock: true }),
   ]);
   const later = entries.filter(
-    (_, at) => (there.writtenAtMs[at] ?? 0) > (here.writtenAtMs[at] ?? 0),
+    (_, at) => (there.writtenAtMs[at] ?? 0) >= (here.writtenAtMs[at] ?? 0),
   );
   return new Set(later.map(({ path }) => path).filter((path) => !there.stock.includes(path)));
 }
