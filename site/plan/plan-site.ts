@@ -27,7 +27,7 @@ import {
 import { type ContentSurvey, NO_CONTENT, planContent } from "./plan-content.ts";
 import { listPatch } from "./record-outcome.ts";
 import { openNameRemover } from "./same-meaning.ts";
-import { chooseReach, EVERYTHING, type Reach } from "./take-back.ts";
+import { chooseReach, chooseWidestReach, type Reach } from "./take-back.ts";
 import { isSameButForTime, isSameEntry } from "./three-way.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
@@ -321,13 +321,14 @@ function planPages(survey: PairSurvey, common: Files, request: SiteRequest) {
   };
   // A new host fetches the site with a rollback.
   if (restored === undefined || content.list.inForce === 0) return { ...plan(), pages };
-  const reach = chooseReach(request, patches, content.layout.switches);
+  const reach = chooseReach(request, patches, content.layout);
   const made = plan(reach);
   const lost = [...new Set(published.flatMap((one) => one.lost))].filter(
     (path) => !configured.has(path),
   );
-  const harmless = plan({ ...EVERYTHING, replaces: () => false });
-  const staying = listStaying(made, { harmless, all: plan(EVERYTHING) });
+  const widest = chooseWidestReach(patches, content.layout);
+  const harmless = plan({ ...widest, replaces: () => false });
+  const staying = listStaying(made, { harmless, all: plan(widest) });
   const groups = [...staying, { why: "lost", paths: lost } as const].flatMap(({ why, paths }) =>
     paths.length === 0 ? [] : { paths, revision: restored.number, why, isLost: why === "lost" },
   );

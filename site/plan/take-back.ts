@@ -5,7 +5,7 @@
 import type { DeployRequest, FileEntry } from "../../agent/core/deployment/index.ts";
 import { groupBy, isWithin } from "../../base/index.ts";
 import type { ContentChange } from "./content-changes.ts";
-import { targetOfLink } from "./content-layout.ts";
+import { type ContentLayout, targetOfLink } from "./content-layout.ts";
 import { isSameEntry } from "./three-way.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
@@ -21,14 +21,19 @@ export interface Reach {
   readonly replaces: (path: string) => boolean;
 }
 
-/** All that the operator could ask for. */
-export const EVERYTHING: Reach = { takes: () => true, removes: () => true, replaces: () => true };
+type Layout = Pick<ContentLayout, "switches" | "tops">;
+
+/** All that the operator could be offered. */
+export function chooseWidestReach(patches: Patches, layout: Layout): Reach {
+  const { takes } = chooseReach({ withContent: true }, patches, layout);
+  return { takes, removes: () => true, replaces: () => true };
+}
 
 /** `switches` are the links that select a release. They always go back. */
 export function chooseReach(
   { withContent, contentPaths = [] }: Pick<DeployRequest, "withContent" | "contentPaths">,
   patches: Patches,
-  switches: readonly string[],
+  { switches, tops }: Layout,
 ): Reach {
   const isSwitch = (one: ContentChange): boolean =>
     isBetweenLinks(one) && switches.includes(one.path);
@@ -37,8 +42,15 @@ export function chooseReach(
   // A link needs its release, and a file its folders, also if a deployment has removed them.
   const isNeeded = (one: ContentChange): boolean =>
     pruned.has(one) || (one.to === null && contentPaths.some((inner) => isWithin(inner, one.path)));
+  // A release that only its link includes is out of sight once the link has left it. A change
+  // there would serve nobody, and could not be undone.
+  const left = switches
+    .flatMap((link) => findLeftRelease(patches, link) ?? [])
+    .filter((release) => tops.includes(release));
+  const isOffered = ({ path }: ContentChange): boolean =>
+    withContent === true && !left.some((release) => isWithin(path, release));
   return {
-    takes: (one) => withContent === true || isSwitch(one) || isNamed(one.path) || isNeeded(one),
+    takes: (one) => isOffered(one) || isSwitch(one) || isNamed(one.path) || isNeeded(one),
     removes: isNamed,
     replaces: (path) => contentPaths.includes(path),
   };
@@ -46,6 +58,15 @@ export function chooseReach(
 
 function isBetweenLinks({ from, to }: ContentChange): boolean {
   return from?.kind === "link" && to?.kind === "link";
+}
+
+/** The release that a link selects now, if it goes back to another. */
+function findLeftRelease(patches: Patches, link: string): string | undefined {
+  const switched = patches.flat().filter((one) => one.path === link && isBetweenLinks(one));
+  const [former, present] = [switched[0]?.from, switched.at(-1)?.to].map((entry) =>
+    entry ? targetOfLink(entry) : undefined,
+  );
+  return present === former ? undefined : present;
 }
 
 /**
