@@ -47,6 +47,18 @@ suite("a backup and its restore", () => {
     assert.deepEqual([...read("ip1", "app/orders"), ...read("ip2", "app/orders")], ["1", "2"]);
   });
 
+  test("nor does it replace or remove what another restored host has kept", async () => {
+    await pair.deploy("ip1");
+    const { text } = pair.backUp("ip1");
+    pair.put("ip1", { "app/orders": "2", "app/upload": "2" });
+    await pair.deploy("ip1");
+    pair.put("ip1", { app: null });
+    for (const host of ["ip1", "ip2"] as const) pair.restore(host, text);
+    await pair.deploy("ip2");
+    await pair.deploy("ip1");
+    assert.deepEqual(read("ip2", "app/orders", "app/upload"), ["2", "2"]);
+  });
+
   test("a restored file that the other host never had is not taken for removed there", async () => {
     await pair.deploy("ip1");
     pair.put("ip1", { "www/upload": "1", "app/orders": "2" });

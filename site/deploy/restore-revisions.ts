@@ -20,7 +20,7 @@ import {
 } from "../../migrations/index.ts";
 import { withRole } from "../../resource-agents/server-process/site-path.ts";
 import { withRenewals } from "../certificates/renewals.ts";
-import { readCommonState, recordCommonState } from "../drift/baseline.ts";
+import { type CommonState, readCommonState, recordCommonState } from "../drift/baseline.ts";
 import { checkContent, locateContent, putContent, scanContent } from "../files/content-files.ts";
 import { isDatabase } from "../files/databases.ts";
 import { withoutLostAcls } from "../files/keep-acls.ts";
@@ -33,6 +33,7 @@ import { listStockFiles } from "../files/stock-files.ts";
 import { openConfigurationTest, type SiteSource } from "../inventory/index.ts";
 import { databaseOf, isGenerated } from "../plan/by-products.ts";
 import { diffContent, mergeContent } from "../plan/content-changes.ts";
+import { isSameEntry } from "../plan/three-way.ts";
 import { lacksWhole } from "../plan/written-files.ts";
 import type { SavedContent } from "./saved-revisions.ts";
 import { describeContent, NO_HINTS, readScope } from "./site-scope.ts";
@@ -129,11 +130,26 @@ function restoreSite(
   const written = changes.flatMap(({ to }) => to ?? []);
   const unshared = new Set(content.unshared);
   const shared = written.filter(({ path }) => !unshared.has(path));
-  const forgotten = written.map(({ path }) => path);
+  const forgotten = [
+    ...written.map(({ path }) => path),
+    ...listOtherBases(readCommonState(stateFolder, resource), content),
+  ];
   recordCommonState(stateFolder, resource, [...files, ...shared], forgotten);
   // A deployment that a lost agent left open must not be taken back over these files.
   store.writeOpen(null);
   return staying.map(({ path }) => path);
+}
+
+/**
+ * The content for which the host knows another common version than the backup's. The other host may
+ * be restored too, and its older files must not look like edits of these.
+ */
+function listOtherBases({ common }: CommonState, { layout, files, data }: SavedContent) {
+  const saved = byPath([...files, ...data]);
+  return [...common].flatMap(([path, base]) => {
+    const isContent = layout.tops.some((top) => isWithin(path, top));
+    return isContent && !isSameEntry(base, saved.get(path)) ? path : [];
+  });
 }
 
 /** `staying`: the backup's versions of the files that the host keeps, except for known data. */
