@@ -126,6 +126,8 @@ async function runDays(seeds: readonly [number, number], options: Options): Prom
   if (reports.some(({ breaches }) => breaches.length > 0)) process.exitCode = 1;
   if (against === undefined) return;
   const others = await playDays({ ...run, commit: against, onLine: null });
+  if (others.every(({ watchRequests }) => watchRequests === 0))
+    throw new Error(`the watch of ${against} has sent no request, so nothing can be compared`);
   console.log(
     [`\nwith ${against}:`, ...renderDays(others), ...compareCures(reports, others)].join("\n"),
   );

@@ -36,6 +36,8 @@ const LOOK_MS = 1000;
 const CALM_LOOK_MS = 60_000;
 /** A handover is over within this time. */
 const HANDOVER_MS = 10_000;
+/** A day is also played with the simulator of the last release, which starts without the watch. */
+const WATCH_ON: Change = { kind: "setProperties", values: { "service-watch": "move" } };
 const SETTINGS = { options: {}, meta: {} };
 const ALERTS = [
   { id: "mail", path: "mail", ...SETTINGS, recipients: [{ id: "to", value: "ops", ...SETTINGS }] },
@@ -96,7 +98,7 @@ export function playDay(order: DayOrder): PlayedDay {
     sim.startNode(host.side);
   }
   sim.runMs(SETUP_MS / 2);
-  const changes = [...FIRST_CHANGES, ...setOwnPaths(site), ...WARM.changes];
+  const changes = [...FIRST_CHANGES, WATCH_ON, ...setOwnPaths(site), ...WARM.changes];
   ask(sim, 0, { kind: "apply", changes, isDryRun: false, by: "setup", atWallMs: 0 });
   sim.runMs(SETUP_MS / 2);
   observer.begin();
