@@ -141,7 +141,8 @@ function hasFailures({ meter, doubted, gaveUp }: Watched): boolean {
   const hasErrors = lastMinute(meter, sinceAt).bad + lastMinute(doubted, sinceAt).bad > 0;
   // Impatient clicks also come between two answers of a busy site.
   const waitedAt = Math.max(sinceAt, (meter.goodAt ?? NEVER) + TROUBLE.waitingMs);
-  const isGivenUp = gaveUp !== null && gaveUp.count >= TROUBLE.gaveUp && gaveUp.lastAt > waitedAt;
+  // One closed tab cancels all its requests at the same moment.
+  const isGivenUp = gaveUp !== null && gaveUp.firstAt < gaveUp.lastAt && gaveUp.lastAt > waitedAt;
   return hasErrors || isGivenUp;
 }
 

@@ -140,9 +140,9 @@ export const TIMEOUT = { connectMs: 700, pageMs: 10_000 } as const;
 export const LATE = { ms: 400, times: 3 } as const;
 /**
  * Clients have trouble at a prefix for `forMs` after an error. They also have if it has given no
- * good answer for `waitingMs`, while this many have given up or have waited for its backend.
+ * good answer for `waitingMs`, while clients keep giving up, or this many wait for its backend.
  */
-export const TROUBLE = { forMs: 15_000, gaveUp: 2, waiting: 3, waitingMs: 1500 } as const;
+export const TROUBLE = { forMs: 15_000, waiting: 3, waitingMs: 1500 } as const;
 /** A backend that has answered with one of these `statuses` gets no request for `forMs`. */
 export const REFUSED: { readonly statuses: readonly number[]; readonly forMs: number } = {
   statuses: [401, 403, 429],

@@ -35,7 +35,7 @@ const HEALTHY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
   "a prefix that shares its backend with a bot's errors": [30002, 32204, 50678],
   "a prefix that falls silent beside event streams": [6, 200009, 200011],
   "a root that is slow now and then": [200001, 917811],
-  "impatient clicks on a busy site": [914697],
+  "impatient clicks on a busy site": [914697, 961257],
   "closed tabs, and polls that are cancelled in a lull": [914241, 914598],
   "impatient crawlers that a login refuses": [952074],
 };
