@@ -49,3 +49,25 @@ suite("the end of an outage without clients", () => {
     });
   }
 });
+
+suite("the end of a hang whose probe is held back", () => {
+  const subject: WatchTarget = { kind: "answers", resource: "web", name: "", port: 0 };
+  const outage = { cause: { ...CAUSE, subject, outcome: "noAnswer" }, probes: [] } as const;
+
+  /** The log has far fewer requests than the kernel has connections, so it is not believed. */
+  function isOverWith(isServerAnswering: boolean): boolean {
+    const count = { state: "served", percent: 100, good: 80, bad: 0, usual: 8000 } as const;
+    const counts = [
+      { ...count, resource: "", isBlind: true, isAnswering: true },
+      { ...count, resource: "web", isBlind: true, isAnswering: isServerAnswering },
+    ];
+    const clients = { counts, silentMs: 0, drops: 0, otherPorts: [], unrecorded: [] };
+    const other = { probeStates: new Map(), findings: [], clients: null };
+    const own = { ...other, clients };
+    return isOutageOver(outage, { own, other, hasMoved: false, isInDoubt: false });
+  }
+
+  test("accepted connections do not end it, and the server's answers do", () => {
+    assert.deepEqual([isOverWith(false), isOverWith(true)], [false, true]);
+  });
+});

@@ -26,7 +26,7 @@ interface Hosts {
 
 /** True if there is evidence that an outage is over. */
 export function isOutageOver({ cause, probes }: OpenOutage, hosts: Hosts): boolean {
-  if (!hosts.isInDoubt && isAnswering(hosts.own, cause.subject.resource)) return true;
+  if (!hosts.isInDoubt && isServedAgain(hosts.own, cause)) return true;
   // A hang may have been proven by probes that were too few for a confirmed result.
   if (probes.length === 0 && cause.outcome === "noAnswer") return hasHangEnded(cause, hosts.own);
   return probes.length > 0 && probes.every((one) => passes(one, hosts, cause.sinceAt));
@@ -39,6 +39,14 @@ export function isAnswering({ clients }: View, resource: string): boolean {
     (one) => one.resource !== "" && !one.isBlind && [one.resource, ""].includes(resource),
   );
   return (own.length > 0 ? own : all).some((one) => one.isAnswering === true);
+}
+
+/** A hung server accepts connections, so only its own answers count, however few it has logged. */
+function isServedAgain(own: View, { subject, outcome }: ProbeState): boolean {
+  if (subject.kind !== "answers" || outcome !== "noAnswer")
+    return isAnswering(own, subject.resource);
+  const counts = own.clients?.counts ?? [];
+  return counts.some((one) => one.resource === subject.resource && one.isAnswering === true);
 }
 
 function hasHangEnded({ subject, sinceAt }: ProbeState, own: View): boolean {
