@@ -238,6 +238,8 @@ export interface ClientReport {
   readonly bodies?: readonly string[];
   /** Keys of the prefixes at which clients fail or wait. Read them with `troubledPagesOf`. */
   readonly troubledPages?: readonly string[];
+  /** Keys of the pages whose certificate has expired. */
+  readonly expiredPages?: readonly string[];
   /** These two follow the address to the other host. Absent: none. */
   readonly failingParts?: readonly FailingPart[];
   readonly unreached?: readonly UnreachedPort[];
@@ -286,11 +288,12 @@ export interface WatchedService {
   readonly movesRoutes: boolean;
   /** The peer's results for its pages. */
   readonly peerPages?: NonNullable<ClientReport["pages"]>;
-  /** The peer's `prompt`, `passing`, `bodies` and `troubledPages`. */
+  /** The peer's `prompt`, `passing`, `bodies`, `troubledPages` and `expiredPages`. */
   readonly peerPrompt?: readonly string[];
   readonly peerPassing?: readonly string[];
   readonly peerBodies?: readonly string[];
   readonly peerTroubledPages?: readonly string[];
+  readonly peerExpiredPages?: readonly string[];
   /** The peer's `reached` and `hasLoss`. */
   readonly peerReached?: readonly ResourceId[];
   readonly hasPeerLoss?: boolean;

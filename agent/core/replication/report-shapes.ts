@@ -228,6 +228,7 @@ const CLIENT_REPORT = object({
   passing: optional(TEXTS),
   bodies: optional(TEXTS),
   troubledPages: optional(TEXTS),
+  expiredPages: optional(TEXTS),
   failingParts: optional(list(FAILING_PART)),
   unreached: optional(list(object({ resource: TEXT, port: FIGURE }))),
   hasAnswered: optional(FLAG),

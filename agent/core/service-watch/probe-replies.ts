@@ -62,15 +62,18 @@ export function noteReply(
   { id, reply }: { readonly id: number; readonly reply: Reply | null },
   now: Instant,
 ): ProberStep {
-  const { open, turns } = step.prober;
+  const { context, open, turns } = step.prober;
   const one = open.find((other) => other.id === id);
   const turn = turns.get(one?.key ?? "");
   const closed = change(step, { open: open.filter((other) => other !== one) });
   if (one === undefined || turn === undefined || reply === null) return closed;
   if (reply.outcome !== "ok" && mayRunElsewhere(step.prober, turn)) return forget(closed, turn);
-  // A good certificate says nothing about the page, and takes back only its own failure.
+  // A good certificate says nothing about the page. It counts only against an expired one.
   if (one.isHandshake && reply.outcome !== "expired") {
-    return turn.told?.outcome === "expired" ? forget(closed, { ...turn, failures: 0 }) : closed;
+    const isBetter = reply.outcome === "ok" && context?.peerExpiredPages?.includes(one.key);
+    if (isBetter) return noteResult(closed, { one, turn, reply }, now);
+    const isOfCertificate = turn.told?.outcome === "expired" || turn.told?.outcome === "ok";
+    return isOfCertificate ? forget(closed, { ...turn, failures: 0 }) : closed;
   }
   if (!isRefusal(step.prober, turn.probe, reply))
     return noteResult(closed, { one, turn, reply }, now);

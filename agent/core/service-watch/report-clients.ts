@@ -139,6 +139,9 @@ export function report(step: ProberStep, now: Instant): ProberStep {
     : { counts: [], silentMs: 0, drops: 0, otherPorts: [] };
   const bodies = listBodies(step.prober, now);
   const wanted = { ...(bodies[0] && { bodies }), troubledPages: step.prober.troubledPages };
+  const expiredPages = [...step.prober.turns].flatMap(([key, { bad }]) =>
+    bad?.outcome === "expired" ? key : [],
+  );
   const told = {
     ...seen,
     answered: step.prober.answered,
@@ -147,6 +150,7 @@ export function report(step: ProberStep, now: Instant): ProberStep {
     pages,
     ...describeTimeouts(step.prober, now),
     ...wanted,
+    ...(expiredPages[0] && { expiredPages }),
     ...describeFollowed(step.prober, now),
   };
   const clients = context?.addresses.length ? told : null;
@@ -158,6 +162,7 @@ export function report(step: ProberStep, now: Instant): ProberStep {
       one?.passing,
       one?.bodies,
       one?.troubledPages,
+      one?.expiredPages,
     ]);
     const followed = [
       one?.failingParts?.map(({ state }) => state),

@@ -288,7 +288,13 @@ export class RunningProbes implements ServiceProbes {
     const service = this.#ports.service();
     if (service === this.#service) return;
     // The peer's traffic changes these lists, and says nothing about the files.
-    const lists = { peerBodies: 0, peerPrompt: 0, peerPassing: 0, peerTroubledPages: 0 };
+    const lists = {
+      peerBodies: 0,
+      peerPrompt: 0,
+      peerPassing: 0,
+      peerTroubledPages: 0,
+      peerExpiredPages: 0,
+    };
     const [before, after] = [this.#service, service].map((one) =>
       JSON.stringify({ ...one, ...lists }),
     );

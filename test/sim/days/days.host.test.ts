@@ -98,6 +98,11 @@ suite("generated days", () => {
     for (const { line } of partial) assert.doesNotMatch(line, /hosts: no backend of blue/);
   }).timeout(BUSY_MAX_MS);
 
+  test("an expired certificate of one host moves the service, also behind a login", () => {
+    const { notices } = playDay({ seed: 964052, hasFault: true });
+    assert.equal(notices.filter(({ kind }) => kind === "move").length, 1);
+  }).timeout(BUSY_MAX_MS);
+
   test("new clients whose handshakes never end are reported without an alarm", () => {
     const { looks } = playDay({ seed: 41274, hasFault: true, isPlain: true });
     assert.ok(looks.some(({ codes }) => codes.includes("clients-wait")));

@@ -100,7 +100,7 @@ export function describeWatched(state: AgentState, wallMs: number): WatchedServi
 }
 
 function describePeerPages(view: View) {
-  const { prompt, passing, bodies, reached, hasLoss } = view.clients ?? {};
+  const { prompt, passing, bodies, expiredPages, reached, hasLoss } = view.clients ?? {};
   const troubled = troubledPagesOf(view.clients);
   return {
     peerPages: pagesOf(view),
@@ -108,6 +108,7 @@ function describePeerPages(view: View) {
     ...(passing && { peerPassing: passing }),
     ...(bodies && { peerBodies: bodies }),
     ...(troubled && { peerTroubledPages: troubled }),
+    ...(expiredPages && { peerExpiredPages: expiredPages }),
     ...(reached && { peerReached: reached }),
     ...(hasLoss === true && { hasPeerLoss: true }),
   };
