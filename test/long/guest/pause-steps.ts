@@ -3,11 +3,10 @@
  * its clock stand still too, and the frames wait for the guest. The pair has the profile `guest`.
  */
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { Agent, get, type IncomingMessage } from "node:http";
-import { text } from "node:stream/consumers";
+import { Agent } from "node:http";
 import { monotonicMs, pause } from "../../lab/clock.ts";
 import { VIRTUAL_IP } from "../../lab/guide-commands.ts";
+import { askName } from "../systemd/ask-name.ts";
 import { type Guest, LIMIT_MS } from "./guest.ts";
 import { type Step, type, until } from "./guest-pair.ts";
 import type { TwoGuests } from "./join-steps.ts";
@@ -78,11 +77,8 @@ async function readRecord({ guest }: TwoGuests): Promise<string> {
   return line;
 }
 
-/** The name of the host that answers. `agent` false: on a new connection. */
-async function ask(agent: Agent | false, limitMs = LIMIT_MS): Promise<string> {
-  const request = get({ host: VIRTUAL_IP, agent, signal: AbortSignal.timeout(limitMs) });
-  const [answer]: IncomingMessage[] = await once(request, "response");
-  return text(answer ?? assert.fail("no answer"));
+function ask(agent: Agent | false, limitMs = LIMIT_MS): Promise<string> {
+  return askName(VIRTUAL_IP, agent, limitMs);
 }
 
 /** The kernel is only told a rate, so the real one is measured. */

@@ -10,6 +10,7 @@ import { BRIDGE, makeNetwork, NAMES, ROOM_OPTIONS } from "../two-machines.ts";
 import { endClients, startBackend } from "./balancers.ts";
 import { CERTBOT_CASES } from "./certbot-cases.ts";
 import { COPY_UPLOADS } from "./copy-uploads.ts";
+import { EARLY_TAKEOVER_CASES } from "./early-takeover.ts";
 import { HOST_CASES } from "./host-cases.ts";
 import { INIT_CASES, type InitCase } from "./init-cases.ts";
 import { LIFE_CASES } from "./life-cases.ts";
@@ -45,7 +46,7 @@ const CASES = [
   ...RESTORE_CASES,
   ...HOST_CASES,
   ...(values.el
-    ? []
+    ? EARLY_TAKEOVER_CASES
     : [
         ...CERTBOT_CASES,
         SECOND_JOIN,
