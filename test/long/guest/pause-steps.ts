@@ -39,7 +39,9 @@ async function makePair({ peer, guest }: TwoGuests): Promise<string> {
 
 async function pauseActive({ peer, guest }: TwoGuests): Promise<string> {
   const slowness = await measureSlowness(peer);
-  const clients = Array.from({ length: CONNECTIONS }, () => new Agent({ keepAlive: true }));
+  // This machine's clock is not slowed, so its probes of a silent connection would give up early.
+  const options = { keepAlive: true, keepAliveMsecs: LIMIT_MS };
+  const clients = Array.from({ length: CONNECTIONS }, () => new Agent(options));
   const askAll = (some: readonly Agent[]) => Promise.all(some.map((agent) => ask(agent)));
   assert.deepEqual(new Set(await askAll(clients)), new Set(["ip1"]));
   await peer.control("stop");
