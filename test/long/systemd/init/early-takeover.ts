@@ -10,11 +10,11 @@ import { write } from "./balancers.ts";
 import type { InitCase } from "./init-cases.ts";
 import { type Hosts, must, SECOND, secretOf } from "./two-hosts.ts";
 
-const SITE = `pid /run/nginx.pid;
-events {}
-http {
+const SITE = `server {
+  listen 80 default_server;
+  listen [::]:80;
   keepalive_timeout 900;
-  server { listen 80; listen [::]:80; return 200 $hostname; }
+  return 200 $hostname;
 }
 `;
 const NETWORK = "fd33::";
@@ -42,7 +42,7 @@ async function cutActiveWithIpv6(hosts: Hosts): Promise<string> {
 
 async function cutActive(hosts: Hosts, address: string): Promise<string> {
   const { ip1, ip2 } = hosts;
-  await write(ip1, "/etc/nginx/nginx.conf", SITE);
+  await write(ip1, "/etc/nginx/conf.d/site.conf", SITE);
   await ip1.must(["systemctl", "enable", "--now", "nginx"]);
   const init = `lbctl init ${address} --peer ${SECOND} --server nginx --profile guest --yes`;
   await must(hosts, ip2, "lbctl join -", secretOf(await must(hosts, ip1, init)));
