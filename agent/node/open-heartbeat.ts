@@ -180,7 +180,7 @@ export function openRehearsals(driver: Driver, log: WriteLog): void {
   const rehearse = (): void => {
     try {
       const effects = rehearseTakeover(driver.state(), Math.floor(performance.now()));
-      if (effects.length > 0) everyMs = REHEARSE_EVERY_MS;
+      if (effects !== null) everyMs = REHEARSE_EVERY_MS;
     } catch (error) {
       // Even a broken invariant: it affects a throwaway state, not the state of this node.
       const reason = messageOf(error);
@@ -195,9 +195,13 @@ export function openRehearsals(driver: Driver, log: WriteLog): void {
   rehearseLater();
 }
 
-/** Steps through a crash of the peer as if it came now. The effects are for tests only. */
-export function rehearseTakeover(state: AgentState, now: Instant): readonly AgentEffect[] {
-  return isWorkUnderWay(state) ? [] : foreseeLoss(withFewResources(state), now, stepAgent);
+/**
+ * Steps through a crash of the peer as if it came now; null: the pair is not at rest. The effects
+ * are for tests only. The active host may have none, because it has nothing to take over.
+ */
+export function rehearseTakeover(state: AgentState, now: Instant): readonly AgentEffect[] | null {
+  if (state.ring?.hasPeer !== true || isWorkUnderWay(state)) return null;
+  return foreseeLoss(withFewResources(state), now, stepAgent);
 }
 
 /** Reduces the state to the first few resources, and the first few members of each group. */

@@ -33,7 +33,7 @@ suite("rehearsal of a takeover", () => {
   test("decides what the loss of the peer would, and changes nothing", () => {
     const agent = standby();
     const before = structuredClone(agent);
-    const started = rehearseTakeover(agent, 60_000).flatMap((effect) =>
+    const started = rehearseTakeover(agent, 60_000)?.flatMap((effect) =>
       effect.kind === "runOperation" ? `${effect.order.operation} ${effect.order.resource}` : [],
     );
     assert.deepEqual(started, ["start vip"]);
@@ -49,13 +49,24 @@ suite("rehearsal of a takeover", () => {
     const group = { kind: "group", id: "all", members, meta: {} } as const;
     const resources = [EXAMPLE_ADDRESS, group];
     const effects = rehearseTakeover({ ...agent, cib: { ...agent.cib, resources } }, 60_000);
-    const run = effects.filter(({ kind }) => kind === "runOperation");
+    const run = (effects ?? []).filter(({ kind }) => kind === "runOperation");
     assert.ok(run.length > 0 && run.length < 10, `${run.length} operations`);
+  });
+
+  test("counts on the active host too, which would otherwise try twice a second", () => {
+    const agent = standby();
+    const localHistory = { ...agent.peerHistory, node: "ip1" };
+    const peerHistory = { ...agent.localHistory, node: "ip2" };
+    const effects = rehearseTakeover({ ...agent, localHistory, peerHistory }, 60_000);
+    assert.equal(
+      effects?.some((one) => one.kind === "runOperation" && one.order.operation === "start"),
+      false,
+    );
   });
 
   test("is left out while the node is alone", () => {
     const agent = standby();
     const ring = agent.ring && { ...agent.ring, hasPeer: false };
-    assert.deepEqual(rehearseTakeover({ ...agent, ring }, 60_000), []);
+    assert.equal(rehearseTakeover({ ...agent, ring }, 60_000), null);
   });
 });
