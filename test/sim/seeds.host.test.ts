@@ -85,6 +85,7 @@ suite("seeds", () => {
     [10013, "both hosts lose their route just after the standby's probe has passed"],
     [10049, "both hosts lose their route while clients fail"],
     [10036, "an outage lasts into the night, and the address moves for another fault"],
+    [10057, "a peak ends on a site that fails one request in five"],
     [10064, "a move helps some clients in a peak that turns most away"],
     [930006, "the standby's workers hang while the active host drops its clients"],
     [930039, "errors follow the address, and the first clients of the new host are lucky"],

@@ -391,11 +391,9 @@ function followFailure(known: FollowedPart, traffic: Traffic, factsOf: FindFacts
   // The longer time evens out chance. It must not hide a change that is too large for chance.
   const hasChanged =
     short.all >= WINDOW.answers && Math.abs(short.percent - long.percent) >= SHARE.unsteady;
-  // Once clients have gone, the longer time would bring back errors that had ended.
-  const measured = Math.min(
-    (hasChanged ? short : long).percent,
-    erredAt < now ? known.percent : 100,
-  );
+  // The longer time would bring back errors that had ended, so only recent ones raise the share.
+  const highest = erredAt < now ? known.percent : Math.max(known.percent, short.percent);
+  const measured = Math.min((hasChanged ? short : long).percent, highest);
   const percent = hasOnlyErrors(one) ? 100 : measured;
   const isOver = percent - known.usualPercent < DEGRADED.percent || hasRecovered(meter, recent);
   return isOver ? null : { ...known, percent };
