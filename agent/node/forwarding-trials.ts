@@ -22,6 +22,9 @@ const REPEAT_MS = 600_000;
 /** A filter may log each packet that it drops, so a failed trial is repeated ever more rarely. */
 const RETRY_MS = { first: 2000, factor: 4, most: 3_600_000 } as const;
 
+/** The parts of the state from which the paths follow. */
+const INPUTS = ["cib", "meeting", "ownership", "inspections"] as const;
+
 type Paths = ReturnType<typeof listTrialPaths>;
 
 interface TrialPorts {
@@ -39,6 +42,8 @@ export class ForwardingTrials {
   #running: Promise<void> | null = null;
   #sending: Promise<void> = Promise.resolve();
   #tried: Paths = [];
+  /** The state from which the paths were last listed. */
+  #seen: AgentState | null = null;
   #dueAtMs = 0;
   #retryMs: number = RETRY_MS.first;
 
@@ -56,10 +61,15 @@ export class ForwardingTrials {
   /** Call it regularly while the node is not busy. `isAsked`: somebody waits for fresh results. */
   refresh(isAsked: boolean): Promise<void> {
     this.#followRing();
+    if (this.#running !== null) return this.#running;
+    const [state, before] = [this.#ports.state(), this.#seen];
+    const isDue = isAsked || performance.now() >= this.#dueAtMs;
+    // Listing the paths at every call would be a noticeable part of an idle host's work.
+    if (!isDue && INPUTS.every((part) => state[part] === before?.[part])) return Promise.resolve();
+    this.#seen = state;
     const paths = this.#listPaths("local");
     const isNew = !isDeepStrictEqual(paths, this.#tried);
-    const isDue = isAsked || isNew || performance.now() >= this.#dueAtMs;
-    if (this.#running === null && isDue) {
+    if (isDue || isNew) {
       if (isNew) this.#retryMs = RETRY_MS.first;
       this.#tried = paths;
       this.#running = this.#try(paths).finally(() => {
@@ -71,7 +81,9 @@ export class ForwardingTrials {
 
   /** A peer that has been away may be behind another filter now. */
   #followRing(): void {
-    if (this.#channel.follow(this.#ports.state().channel?.ends)) this.#tried = [];
+    if (!this.#channel.follow(this.#ports.state().channel?.ends)) return;
+    this.#tried = [];
+    this.#seen = null;
   }
 
   #listPaths(owner: "local" | "peer"): Paths {

@@ -85,6 +85,7 @@ export function findWhetherPeerWaits(state: AgentState, before: AgentState, now:
   if (!isGuest(state.arbitration.tokenTimeoutMs)) return false;
   // The peer forwards although nothing drains here, so it is about to take over early.
   if (state.drains.there.forwarding.length > 0 && state.drains.draining.length === 0) return false;
+  if (!hasPeer(state)) return true;
   const inputs = ["cib", "meeting", "inspections", "drains", "peerHistory"] as const;
   const isDue = state.isPeerPatient || inputs.some((part) => state[part] !== before[part]);
   return isDue && findEarlyTakeoverObstacle(state, now) !== null;
@@ -92,7 +93,8 @@ export function findWhetherPeerWaits(state: AgentState, before: AgentState, now:
 
 /** The addresses of a host for which forwarding is tried, with this host's interface for each. */
 export function listTrialPaths(state: AgentState, owner: Host, wallMs: number) {
-  if (!isGuest(state.arbitration.tokenTimeoutMs)) return [];
+  if (!isGuest(state.arbitration.tokenTimeoutMs) || listHeldIds(state, owner).length === 0)
+    return [];
   const now = wallMs - state.wallAheadMs;
   if (OBSTACLES_OF_PAIR.some(([, holds]) => holds(state, now))) return [];
   return listWithPeerMac(state, owner, now).map(({ resource, ip, nic, mac, peerMac }) => {
