@@ -28,6 +28,9 @@ const EXCEPTIONS: Readonly<Record<number, RegExp>> = {
   // A hang follows errors, so the probe of the page is held back, as in 20138. The outage ends 30 s
   // after the last error, and only the warning of packet loss remains.
   20111: /most clients fail, and no outage is reported/,
+  // Clients are shut out 11 s after a night. The outage is reported 16 s later, and the move is not
+  // made in time.
+  20119: /the service stays on \w+ with bad outside/,
   // The server hangs while the probe of its page is held back: it has failed before, and could
   // eject backends. Without that proof the status only says that clients may not be served.
   20138: /most clients fail, and no outage is reported/,

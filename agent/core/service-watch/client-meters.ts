@@ -346,7 +346,7 @@ export function judgePort(
   const areMissed = open.fromAt <= host.missedUntilAt;
   // Many blocked crawlers hide the rise, and not the clients that were served before.
   const isProven = port.wereServed === true && spanMs >= OUTAGE.idleAfterMs;
-  if (open.count < UNANSWERED.many || !((isNew && areMissed) || isProven)) return "unanswered";
+  if (open.count < UNANSWERED.many || !(isNew || isProven) || !areMissed) return "unanswered";
   const unanswered = open.count - (answered - open.answered);
   // The counting begins at a burst of drops, so it is compared with the whole silence.
   const usual = (Math.max(host.noise, host.usualDrops) * host.forMs) / 1_000_000;

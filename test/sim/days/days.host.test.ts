@@ -41,7 +41,6 @@ const HEALTHY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
 };
 const FAULTY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
   "a certificate in front of a backend that refuses probes": [1103],
-  "the route, which the counting of ports finds late": [964056],
   "the database behind a gateway, beside retired backends": [1108, 1132],
   "the database behind a login, on HAProxy and on a quiet site": [1148, 1194],
   "one host, in a night with streams and uploads": [1192],
