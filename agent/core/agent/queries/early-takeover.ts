@@ -85,10 +85,9 @@ export function findWhetherPeerWaits(state: AgentState, before: AgentState, now:
   if (!isGuest(state.arbitration.tokenTimeoutMs)) return false;
   // The peer forwards although nothing drains here, so it is about to take over early.
   if (state.drains.there.forwarding.length > 0 && state.drains.draining.length === 0) return false;
-  if (!hasPeer(state)) return true;
   const inputs = ["cib", "meeting", "inspections", "drains", "peerHistory"] as const;
   const isDue = state.isPeerPatient || inputs.some((part) => state[part] !== before[part]);
-  return isDue && findEarlyTakeoverObstacle(state, now) !== null;
+  return isDue && (!hasPeer(state) || findEarlyTakeoverObstacle(state, now) !== null);
 }
 
 /** The addresses of a host for which forwarding is tried, with this host's interface for each. */
