@@ -1,6 +1,6 @@
 /** Starts, stops and reloads httpd, and tells beforehand whether it could start. */
 
-import { rmSync } from "node:fs";
+import { rmSync, statSync } from "node:fs";
 import { isIP } from "node:net";
 import { dirname, isAbsolute } from "node:path";
 import { type Obstacle, OCF_STATUS, serverNamed, shellWord } from "../../base/index.ts";
@@ -310,18 +310,30 @@ export async function reloadServer(
     const inTheWay = explainListens(server, server.config);
     if (inTheWay !== null) return failed(OCF_STATUS.error, `not reloaded: ${inTheWay}`);
   }
-  const before = new Set(workersOf(server, parent));
+  const hasReloaded = watchReload(server, parent);
   const log = markLog(server.config?.errorLog ?? null);
   const unheard = await askToReload(server.context, parent, "SIGUSR1");
   if (unheard !== null) return failed(OCF_STATUS.error, unheard);
-  return untilReloaded(server, parent, before, log);
+  return untilReloaded(server, parent, hasReloaded, log);
 }
 
-/** Waits for a new worker, which starts only after the new configuration has been loaded. */
+/**
+ * Returns a test for the end of a reload that is yet to be asked for. A new worker does not show it
+ * alone, because httpd also starts some for its load. It writes its PID file at each reload.
+ */
+function watchReload(server: Server, parent: ServerProcess): () => boolean {
+  const pidFile = server.config?.pidFile ?? "";
+  const readTime = () => statSync(pidFile, { throwIfNoEntry: false })?.mtimeMs;
+  const [workers, writtenAtMs] = [new Set(workersOf(server, parent)), readTime()];
+  return () =>
+    (writtenAtMs === undefined || readTime() !== writtenAtMs) &&
+    workersOf(server, parent).some((pid) => !workers.has(pid));
+}
+
 async function untilReloaded(
   server: Server,
   parent: ServerProcess,
-  before: ReadonlySet<number>,
+  hasReloaded: () => boolean,
   log: LogMark | null,
 ): Promise<ResourceAgentResult> {
   const { context } = server;
@@ -331,7 +343,7 @@ async function untilReloaded(
       const words = findComplaint(readSince(log));
       return failed(OCF_STATUS.error, explainEnd("httpd", "its reload", words));
     }
-    if (workersOf(server, parent).some((pid) => !before.has(pid))) return SUCCEEDED;
+    if (hasReloaded()) return SUCCEEDED;
     if (context.signal.aborted || performance.now() >= endsAt) break;
     await context.wait(POLL_MS);
   }
