@@ -22,7 +22,8 @@
 #   --guide     with --installed: only the commands of docs/guide; as printed with --release el
 #   --documents runs the commands of the other pages for operators as they are printed
 #   --init      with --installed or --release el: `lbctl init` and `join` instead of the usual steps.
-#               --steps A,B chooses the steps of unit-caddy, unit-traefik and unit-varnish
+#               --steps A,B chooses the steps of unit-caddy, unit-traefik and unit-varnish.
+#               With --release el, --older FILE adds the case rpm-upgrade, which starts from that RPM
 #   --idle      with --installed: measures an idle pair for --seconds N, after --warm SECONDS.
 #               --older FILE measures a second pair, of that package, at the same time
 #   --guest     the second host is emulated, with SELinux enforcing and a watchdog device. Its cases:
@@ -69,7 +70,9 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-if [ -n "$older" ] && [[ $main != */idle-main.ts ]]; then fail "--older: expected --idle too"; fi
+if [ -n "$older" ] && [[ $main != */idle-main.ts && $release/$main != el/*/init/main.ts ]]; then
+  fail "--older: expected --idle too, or --release el and --init"
+fi
 if [ "$upgrade" = yes ]; then
   [ "$installed" = yes ] && [ "$release" != el ] || fail "the upgrade needs --installed, on Debian"
   bash scripts/package-last-release.sh --check
@@ -298,6 +301,7 @@ if [ "$vagrant" = yes ]; then
 fi
 if [ "$release" = el ]; then
   bash test/long/systemd/el/make-layer.sh "$tree" "$work" ${arguments[@]+"${arguments[@]}"}
+  if [ -n "$older" ]; then install -D -m 644 -t "$work/packages/released" "$older"; fi
   arguments+=(--el --packages "$work/packages")
   run_hosts
 fi

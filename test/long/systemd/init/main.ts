@@ -1,6 +1,6 @@
 /** The cases of `lbctl init` on two hosts with systemd; run by scripts/systemd-drill.sh --init. */
 
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { monotonicMs } from "../../../lab/clock.ts";
@@ -17,6 +17,7 @@ import { LIFE_CASES } from "./life-cases.ts";
 import { PROBE_COMMAND } from "./probe-command.ts";
 import { RELEASED_CASES } from "./released-cases.ts";
 import { RESTORE_CASES } from "./restore-cases.ts";
+import { RPM_UPGRADE } from "./rpm-upgrade.ts";
 import { SECOND_JOIN } from "./second-join.ts";
 import { TABLE_CASES } from "./table-cases.ts";
 import { type Hosts, install, OF_THE_LAB, reset, type } from "./two-hosts.ts";
@@ -40,13 +41,14 @@ if (steps.some((step) => !UNIT_STEPS.includes(step))) {
   say(`--steps ${values.steps}: expected any of ${UNIT_STEPS.join()}`);
   process.exit(2);
 }
+const hasOlder = existsSync(join(values.packages, "released"));
 const CASES = [
   ...INIT_CASES,
   ...LIFE_CASES,
   ...RESTORE_CASES,
   ...HOST_CASES,
   ...(values.el
-    ? EARLY_TAKEOVER_CASES
+    ? [...EARLY_TAKEOVER_CASES, ...(hasOlder ? [RPM_UPGRADE] : [])]
     : [
         ...CERTBOT_CASES,
         SECOND_JOIN,
