@@ -83,8 +83,12 @@ function withOwnersPause(
 ): readonly ClusterEvent[] {
   const [first] = chain;
   const [outage] = outages;
-  if (first?.code !== "paused" || outage === undefined || first.node === outage.node) return chain;
-  const paused = findPauseAt(events, outage.node, first.atWallMs);
+  if (first === undefined || outage === undefined) return chain;
+  const isOfPeer = first.code === "paused" && first.node !== outage.node;
+  // An address that has lapsed in the pause may be put back by its monitor, without any move.
+  if (!isOfPeer && first.code !== "operationRepaired") return chain;
+  const atWallMs = isOfPeer ? first.atWallMs : outage.fromWallMs + 1;
+  const paused = findPauseAt(events, outage.node, atWallMs);
   return paused === undefined ? chain : [paused, ...chain.filter((one) => one !== paused)];
 }
 

@@ -120,4 +120,14 @@ suite("an outage in which the standby was paused too", () => {
     assert.deepEqual(spanOf(paused), [25_000, 28_500, 33_000]);
     assert.equal(failoverOf([...WAKES, paused]).chain[0]?.id, "ip1-35000");
   });
+
+  test("has that pause as its cause, also if the address is repaired in place", () => {
+    const { chain, fromWallMs } = failoverOf([
+      "50000 ip2 paused gapMs=40000 isAgentAlone=false",
+      "50010 ip2 leaseLost",
+      "50650 ip2 operationRepaired resource=vip operation=monitor intervalMs=30000 " +
+        'outcome="exited 0" ranForMs=670 lastGoodMsAgo=640',
+    ]);
+    assert.deepEqual([fromWallMs, chain[0]?.code], [10_000, "paused"]);
+  });
 });
