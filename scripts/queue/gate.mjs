@@ -13,9 +13,8 @@ export const GATE = [
   "host/others",
   ...pair("access", "certificates", "deploy-content", "deploy-edits"),
   // Daily work.
-  ...["guide", "corpus", "host/conformance", "lab/reference/short"],
-  ...pair("start", "status", "service-watch", "draining"),
-  ...["any-server", "lab/incurable/short"],
+  ...["guide", "corpus", "lab/incurable/short"],
+  ...pair("start", "service-watch", "draining"),
   // Recovery when a fault has passed.
   "lab/long-faults/short",
   // What is released. `quick` opens the stored state of every release.

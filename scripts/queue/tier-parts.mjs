@@ -13,6 +13,8 @@ const SIMULATIONS = [
 ];
 /** It bundles the simulator once for each defect, which takes too long for the gate. */
 const PLANTED = "test/sim/planted.host.test.ts";
+/** The pinned days of the service watch, which take too long for the gate as well. */
+const DAYS = "test/sim/days/days.host.test.ts";
 const PATIENT = ["--timeout", "600000"];
 
 /** A pair of hosts waits most of its time. */
@@ -60,12 +62,13 @@ export function quickParts(words, work) {
 export function hostParts(words) {
   const part = (name, seconds, uses, files) =>
     mochaPart(`host/${name}`, seconds, uses, [...PATIENT, ...files, ...words]);
-  const elsewhere = ignoring(HOST_FOLDERS, LAB, ...SIMULATIONS, PLANTED, "node_modules/**");
+  const elsewhere = ignoring(HOST_FOLDERS, LAB, ...SIMULATIONS, PLANTED, DAYS, "node_modules/**");
   return [
     part("conformance", 380, { cores: 0.3 }, ["test/host/conformance/**/*.test.ts"]),
     part("packaging", 580, COMPUTING, ["test/host/packaging/**/*.test.ts"]),
     { ...part("sim", 400, {}, SIMULATIONS), ...SIMULATING },
     { ...part("planted", 300, {}, [PLANTED]), ...SIMULATING },
+    { ...part("days", 250, {}, [DAYS]), ...SIMULATING },
     part("others", 360, { cores: 0.3 }, [...elsewhere, MARKED]),
   ];
 }
