@@ -8,5 +8,5 @@ lb_cluster:
   vars:
     ansible_user: root
     lb_cluster_packages:
-      - packages/lb-cluster-0.9.0-1.noarch.rpm
+      - packages/lb-cluster-0.10.0-1.noarch.rpm
     lb_cluster_address: 192.168.33.20

@@ -12,7 +12,7 @@
 %global _buildhost reproducible
 
 Name:           lb-cluster
-Version:        0.9.0
+Version:        0.10.0
 # No dist tag: one file serves all these releases, wherever it was built.
 Release:        %{?package_release}%{!?package_release:1}
 Summary:        Two-node failover manager for HTTP load balancers
@@ -162,6 +162,9 @@ if [ "$1" -eq 0 ]; then systemctl daemon-reload >/dev/null 2>&1 || :; fi
 %{_unitdir}/lb-cluster-conf.service
 
 %changelog
+* Sat Jan 09 2027 lb-cluster <lb-cluster@localhost> - 0.10.0-1
+- Before you upgrade, read /usr/share/doc/lb-cluster/docs/migrate/upgrade-notes.md.
+
 * Mon Jan 04 2027 lb-cluster <lb-cluster@localhost> - 0.9.0-1
 - Before you upgrade, read /usr/share/doc/lb-cluster/docs/migrate/upgrade-notes.md.
 

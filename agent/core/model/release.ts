@@ -1,2 +1,2 @@
 /** Release of this source: the same as in package.json; both nodes show theirs in `status`. */
-export const RELEASE = "0.9.0";
+export const RELEASE = "0.10.0";
