@@ -7,6 +7,7 @@ import { assert, type Instant, type Step } from "../../base/index.ts";
 import { type AgentState, agentDeadline, stepAgent } from "../core/agent/index.ts";
 import type { AgentEffect, AgentEvent, HeartbeatCommand } from "../core/model/index.ts";
 import type { OutsidePorts } from "../ports/index.ts";
+import { PauseMarker } from "./pause-marker.ts";
 
 interface DriverPorts extends OutsidePorts {
   readonly recorder: StepRecorder;
@@ -34,6 +35,7 @@ export interface StepRecorder {
 /** A driver over a core that has just started. The first event arms the timer. */
 export function openDriver(initial: AgentState, ports: DriverPorts): Driver {
   const queue: AgentEvent[] = [];
+  const pauseMarker = new PauseMarker(initial.identity.config.tokenTimeoutMs);
   let state = initial;
   let isStepping = false;
 
@@ -47,8 +49,9 @@ export function openDriver(initial: AgentState, ports: DriverPorts): Driver {
     isStepping = true;
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       const now = ports.clock.now();
-      ports.recorder.begin(state, next, now);
-      const step = stepAgent(state, next, now);
+      const marked = pauseMarker.mark(next, now);
+      ports.recorder.begin(state, marked, now);
+      const step = stepAgent(state, marked, now);
       ports.recorder.end(step);
       state = step.state;
       for (const effect of step.effects) performerOf(effect.kind)(effect, ports, post);

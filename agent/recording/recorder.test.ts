@@ -99,6 +99,17 @@ suite("recording of an agent", () => {
     assert.deepEqual([result.kind, result.kind === "same" && result.steps, more], ["same", 3, []]);
   });
 
+  test("a request that was dropped after a pause is dropped in the replay too", () => {
+    const { step, close, state } = openAgent();
+    startPair(step);
+    const message = { kind: "forward", requestId: 1, request: { kind: "inspectNow", node: "ip1" } };
+    const [packet] = packetsOf(message, 1000);
+    assert.ok(packet !== undefined);
+    step({ kind: "packetReceived", packet, isAfterPause: true }, 3);
+    assert.equal(state().droppedEvents, 1);
+    assert.equal(replayRecording(close()[0] ?? "").kind, "same");
+  });
+
   test("a step that changes nothing is not kept", () => {
     const { step, close } = openAgent();
     step(report(ALONE), 2);

@@ -17,11 +17,12 @@ type WrittenPacket = Omit<MessagePacket, "bytes" | keyof PacketEnds> &
   Partial<PacketEnds> & { readonly bytes: WrittenBytes };
 type PacketEnds = Pick<MessagePacket, "ring" | "fromIncarnation" | "toIncarnation">;
 
+type PacketReceived = AgentEvent & { readonly kind: "packetReceived" };
 type Inspected = AgentEvent & { readonly kind: "inspected" };
 
 export type WrittenEvent =
   | Exclude<AgentEvent, { readonly kind: "packetReceived" | "inspected" }>
-  | { readonly kind: "packetReceived"; readonly packet: WrittenPacket }
+  | (Omit<PacketReceived, "packet"> & { readonly packet: WrittenPacket })
   /** Without the findings of the node, if they are the same as the last time. */
   | (Omit<Inspected, "inspection"> & Partial<Pick<Inspected, "inspection">>);
 
@@ -84,7 +85,7 @@ export class EventShortener {
   /** The event as it is written. `bytes` is used only for a packet. */
   shorten(event: AgentEvent, bytes: WrittenBytes): WrittenEvent {
     if (event.kind === "packetReceived") {
-      return { kind: event.kind, packet: this.#shortenPacket(event.packet, bytes) };
+      return { ...event, packet: this.#shortenPacket(event.packet, bytes) };
     }
     if (event.kind !== "inspected") return event;
     const { inspection, ...rest } = event;
@@ -117,7 +118,7 @@ export class EventRestorer {
   /** The whole event. Throws a `TypeError` when the file lacks a line that it refers to. */
   restore(event: WrittenEvent): AgentEvent {
     if (event.kind === "packetReceived") {
-      return { kind: event.kind, packet: this.#restorePacket(event.packet) };
+      return { ...event, packet: this.#restorePacket(event.packet) };
     }
     if (event.kind !== "inspected") return event;
     if (event.inspection !== undefined) this.#inspection = JSON.stringify(event.inspection);

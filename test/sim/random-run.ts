@@ -62,7 +62,7 @@ import {
 import type { Handovers } from "./judge/handovers.ts";
 import { outageMaxMs, PROMISE_TIMEOUT_MS } from "./judge/limits.ts";
 import type { TwoOwners } from "./judge/owners.ts";
-import { closeAwaitedConnections, explainUnstable } from "./judge/stability.ts";
+import { explainUnstable } from "./judge/stability.ts";
 import type { RuleCounts } from "./judge/tally.ts";
 import { Violation } from "./judge/violation.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
@@ -453,7 +453,7 @@ class RandomRun {
     const endMs = sim.timeline.nowMs + limitMs;
     let sinceMs: number | null = null;
     while (sim.timeline.nowMs < endMs) {
-      closeAwaitedConnections(sim);
+      this.#closeAwaitedConnections();
       sim.runMs(1000);
       // A stop that somebody asked for before may come to its end only now.
       for (const side of [0, 1] as const) if (sim.isNodeStopped(side)) sim.startNode(side);
@@ -463,6 +463,22 @@ class RandomRun {
     }
     const why = explain() ?? "it does not stay stable";
     throw new Violation(`not stable within ${limitMs} ms ${when}: ${why}`, sim.timeline.nowMs);
+  }
+
+  /**
+   * A server that is to stop waits for its drain, which may last 15 minutes. Simulated clients stay
+   * for ever, so here they finish, and then the stop has to follow in time.
+   */
+  #closeAwaitedConnections(): void {
+    const { hosts } = this.sim;
+    const actions = hosts.flatMap(({ agent }) => agent?.state().plan?.actions ?? []);
+    for (const { name, drains } of hosts) {
+      const isToStop = actions.some(
+        ({ node, task }) =>
+          node === name && task.kind === "operation" && task.order.operation === "stop",
+      );
+      drains.connections = isToStop && drains.draining.size > 0 ? 0 : 1;
+    }
   }
 
   #side(): Side {

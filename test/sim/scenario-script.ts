@@ -21,7 +21,7 @@ import {
   WARM_UNIT,
   WATCHDOG_CHANGES,
 } from "./faults/workload.ts";
-import { closeAwaitedConnections, explainUnstable } from "./judge/stability.ts";
+import { explainUnstable } from "./judge/stability.ts";
 import { Violation } from "./judge/violation.ts";
 import { checkExpectation } from "./scenario-expectations.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
@@ -523,7 +523,6 @@ function recover(sim: Simulation, ids: readonly string[]): void {
     for (let why = "it has not begun"; why !== ""; why = explainUnstable(sim, mustRun) ?? "") {
       if (sim.timeline.nowMs >= endMs) throw new ScenarioError(`no recovery: ${why}`);
       sim.runMs(250);
-      closeAwaitedConnections(sim);
     }
   };
   awaitRest([]);

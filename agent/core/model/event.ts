@@ -105,7 +105,12 @@ export type Reach = "clients" | "unknown" | "nobody";
  */
 export type AgentEvent =
   | { readonly kind: "heartbeat"; readonly report: HeartbeatReport }
-  | { readonly kind: "packetReceived"; readonly packet: MessagePacket }
+  | {
+      readonly kind: "packetReceived";
+      readonly packet: MessagePacket;
+      /** The agent has just resumed, and may not know yet that the packet's ring has ended. */
+      readonly isAfterPause?: true;
+    }
   | {
       readonly kind: "operationReported";
       readonly report: OperationReport;

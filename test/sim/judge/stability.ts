@@ -5,21 +5,6 @@ import { areInOneRing, type Simulation } from "../simulation.ts";
 import { type Host, isCloned, promotedOf } from "../world/host.ts";
 
 /**
- * A server that is to stop waits for its drain, which may last 15 minutes. Simulated clients stay
- * for ever, so here they finish, and then the stop has to follow in time.
- */
-export function closeAwaitedConnections({ hosts }: Simulation): void {
-  const actions = hosts.flatMap(({ agent }) => agent?.state().plan?.actions ?? []);
-  for (const { name, drains } of hosts) {
-    const isToStop = actions.some(
-      ({ node, task }) =>
-        node === name && task.kind === "operation" && task.order.operation === "stop",
-    );
-    drains.connections = isToStop && drains.draining.size > 0 ? 0 : 1;
-  }
-}
-
-/**
  * Why the cluster is not at rest; null: both nodes are in one ring with one DC, nothing is pending,
  * the configurations are the same, the truth is what the DC believes and wants, and each of the
  * resources named runs exactly once.

@@ -132,7 +132,7 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
     case "heartbeat":
       return acceptHeartbeat(state, event.report, now);
     case "packetReceived":
-      return acceptPacket(state, event.packet, now, acceptMessage);
+      return acceptPacket(state, event, now, acceptMessage);
     case "operationReported":
       return acceptReport(state, event, now);
     case "operationsReported":

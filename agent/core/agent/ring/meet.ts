@@ -7,11 +7,11 @@ import { describeUnstamped, listAncestors, stampOf } from "../../configuration/i
 import { openChannel, receivePacket, stepTime } from "../../messaging/index.ts";
 import {
   type AgentEffect,
+  type AgentEvent,
   type ChangeApart,
   compareCibVersion,
   HELLO_FLAGS,
   type HeartbeatReport,
-  type MessagePacket,
   renderCibVersion,
   standingOf,
   type TokenFacts,
@@ -240,7 +240,7 @@ export function settleChannel(state: AgentState, now: Instant): AgentStep {
 /** One packet of the message channel; packets of another ring are dropped by the channel. */
 export function acceptPacket(
   state: AgentState,
-  packet: MessagePacket,
+  { packet, isAfterPause }: AgentEvent & { readonly kind: "packetReceived" },
   now: Instant,
   acceptMessage: (state: AgentState, message: PeerMessage, now: Instant) => AgentStep,
 ): AgentStep {
@@ -250,6 +250,9 @@ export function acceptPacket(
     if (effect.kind === "dropText") return [{ kind: "malformed", problem: effect.reason }];
     return effect.kind === "deliverText" ? parseMessages(effect.text) : [];
   });
+  // The peer may have reported such a request as failed long ago. Without an acknowledgement it
+  // sends the packet again, but only if it is still in this ring.
+  if (isAfterPause && messages.some(({ kind }) => kind === "forward")) return dropEvent(state);
   const ring = state.ring;
   const parts = messages.map((message) => (next: AgentState): AgentStep => {
     // A message may end the ring for this node: the rest of the packet is then ignored.
