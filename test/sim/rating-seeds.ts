@@ -22,9 +22,6 @@ const EXCEPTIONS: Readonly<Record<number, RegExp>> = {
   // The look falls into the first milliseconds of a move, while the server is being stopped. The
   // outage is reported until then.
   20081: /many clients fail, and there is no warning/,
-  // The backends of both hosts begin to hang just as their errors end. The service leaves 2 s
-  // later, before the standby's probe has shown the hang.
-  20104: /the service leaves \w+ for no fault of its own/,
   // A hang follows errors, so the probe of the page is held back, as in 20138. The outage ends 30 s
   // after the last error, and only the warning of packet loss remains.
   20111: /most clients fail, and no outage is reported/,
@@ -38,9 +35,6 @@ const EXCEPTIONS: Readonly<Record<number, RegExp>> = {
   20153: /most clients fail, and no outage is reported/,
   // The workers hang soon after the page has failed, as in 20138.
   20165: /most clients fail, and no outage is reported/,
-  // The backends fail on both hosts during a peak, in which the active host's page has already had
-  // errors. The service leaves 1.5 s later, before the standby's probe has failed too.
-  20176: /the service leaves \w+ for no fault of its own/,
 };
 
 suite("seeds of sites that serve badly", () => {

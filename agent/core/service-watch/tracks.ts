@@ -113,19 +113,21 @@ export function addAnswer(known: Track | undefined, answer: ServiceAnswer, now: 
   };
   if (run.grade === gradeOf(track)) {
     // A fault keeps its first description, unless the answers have settled on another.
-    const agreed = { ...noted, agreed: track.agreed + 1 };
     const isSettled = run.count >= run.needed || known === undefined;
     // Harm after a harmless fault is a new fault, which the other host may just have got too.
-    // So is a lost route or neighbour, even before any client has met it.
+    // So is a lost route or neighbour, even before any client has met it. It shows in another
+    // outcome, or in the same one after good answers.
     const isHarm =
       outcome === "noRoute" ||
       isNeighbourLost(track, outcome) ||
       (before.impact === "none" && track.impact !== "none");
-    const isNew = outcome !== track.outcome && isHarm;
+    const isAfterGood = run.grade === 2 && track.run.grade < 2;
+    const isNew = isHarm && (isAfterGood || (isSettled && outcome !== track.outcome));
     const sinceAt = isNew ? now - answer.askedMsAgo : track.sinceAt;
+    const agreed = { ...noted, agreed: track.agreed + 1, sinceAt };
     // A probe that is still open says less than one that has run into its timeout.
     const isLess = outcome === "waiting" && track.outcome === "stalled";
-    return proof(isSettled && !isLess ? { ...agreed, outcome, detail, best, sinceAt } : agreed);
+    return proof(isSettled && !isLess ? { ...agreed, outcome, detail, best } : agreed);
   }
   // Clients come and go, and their counts are no probe that could be repeated.
   const isCount = subject.kind === "clients" && run.grade < 2;
@@ -203,7 +205,9 @@ function noteGrade(
   // Probes that hang are rare, so their run goes on over a gap.
   const isRecent = now - track.answeredAt < PROOF.freshMs || grade === 2;
   const isWorse = isNeighbourLost(track, outcome) && run.outcome !== outcome;
-  const goesOn = grade === run.grade && run.count > 0 && isRecent && !isWorse;
+  // Two open probes confirm a hang, and a quick error before them must not count as one of these.
+  const beginsHang = outcome === "waiting" && run.outcome === "serverError" && gradeOf(track) < 2;
+  const goesOn = grade === run.grade && run.count > 0 && isRecent && !isWorse && !beginsHang;
   // A recovery begins with the first good answer. Those that confirm it may come much later.
   const isBack = grade < 2 && run.grade === 2 && gradeOf(track) === 2;
   const taintMs = isBack ? PROOF.recoveryMs : grade === 2 ? TAINT_MS[subject.kind] : undefined;
