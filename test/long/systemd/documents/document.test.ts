@@ -86,6 +86,8 @@ suite("commands of a document", () => {
     assert.equal(findMissing(["a 7", "...", "b:  key ffff0000"], printed), null);
     assert.equal(findMissing(["b: ..."], printed), null);
     assert.equal(findMissing(["Sun Dec 27 00:20"], "Sat Jan  2 03:11"), null);
+    assert.equal(findMissing(["ip started"], "ip started after 0.1 s"), null);
+    assert.equal(findMissing(["ip started"], "ip started after all"), "ip started");
     assert.equal(findMissing(["d: ..."], printed), "d: ...");
     assert.equal(findMissing(["... key ..."], printed), null);
     assert.equal(findMissing(["... lock ..."], printed), "... lock ...");

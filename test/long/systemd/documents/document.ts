@@ -161,7 +161,8 @@ function namePlace(reading: Reading, words: string | undefined): void {
 
 /**
  * The first line that is not printed, or null. Numbers, dates, keys and widths of columns may
- * differ, the names of the hosts may not; dots at the end of a line stand for its rest.
+ * differ, the names of the hosts may not; dots at the end of a line stand for its rest. The
+ * timeline gives the duration of a start only if it was slow, so that counts as a number too.
  */
 export function findMissing(expected: readonly string[], printed: string): string | null {
   const seen = printed.split("\n").map(plain);
@@ -186,6 +187,7 @@ function plain(line: string): string {
     .replace(/\b(?=[0-9a-f]*\d)[0-9a-f]{8,}\b/g, "KEY")
     .replace(DATE_WORD, "DATE")
     .replace(/(?<!\bip)\d+/g, "0")
+    .replace(/ started after 0\.0 s$/, " started")
     .replace(/\s+/g, " ")
     .trim();
 }
