@@ -88,11 +88,12 @@ suite(`pair: what release ${RELEASE} stored`, function () {
   });
 
   test("the commands for scripts answer in JSON", async () => {
-    // A new agent has the counters of the heartbeat only after their first report.
+    // A new agent has the counters of the heartbeat only after their first report. The margin of
+    // the lease comes last, because the address has to be renewed first.
     await untilStatus(
       pair.first,
       "it has all counters",
-      ({ counters }) => "tokensLost" in counters,
+      ({ counters }) => "leaseMarginMs" in counters,
     );
     for (const [name, line] of Object.entries(OUTPUTS)) await keepJson(pair.first, name, line);
     keepOutput(
