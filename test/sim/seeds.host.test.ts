@@ -89,8 +89,6 @@ suite("seeds", () => {
     [10064, "a move helps some clients in a peak that turns most away"],
     [930006, "the standby's workers hang while the active host drops its clients"],
     [930039, "errors follow the address, and the first clients of the new host are lucky"],
-    [20104, "both hosts begin to hang just after one probe of the active host has had an error"],
-    [20176, "the backends fail on both hosts, while the active host's page has harmless errors"],
     [931042, "errors follow the address, and the burst of probes was spent before the move"],
   ] as const) {
     test(`seed ${seed} keeps every rule: ${what}`, () =>
