@@ -9,7 +9,7 @@ import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 const EVERY_TIME = [
   ...["quick", "guide"],
   // Ownership.
-  ...["host/sim", "sim-cuts"],
+  ...["host/sim/scenarios", "host/sim/others", "sim-cuts"],
   ...["one-owner", "witness", "fencing", "quorum", "maintenance", "addresses"].map(labPair),
   // The guards of files and keys.
   "host/others",
