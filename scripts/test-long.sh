@@ -4,12 +4,12 @@
 #   sim-watch             20 simulated hours in which hosts only serve badly
 #   sim-rating            200 seeds in which sites also hang and lose packets, with their exceptions
 #   sim-days              1,000 generated days of healthy sites
-#   sim-cures             300 of them with a fault, beside 0.9.0: lists the curing moves that were lost
+#   sim-cures             300 of them with a fault, beside the last release: lists the lost curing moves
 #   sim-search            every sequence of up to three events
 #   sim-settings          those of up to two, in every layout, protection and spacing
 #   sim-instant           those of up to two, with the profile instant
 #   sim-triples           those of up to three faults of agents and the witness, and a lasting crash
-#   sim-mixed             faults of agents in a pair with 0.9.0, which is taken from git
+#   sim-mixed             faults of agents in a pair with the last release, which is taken from git
 #   sim-releases          where that release recovers from two events, this one has to as well
 #   sim-defects           each planted defect has to be found
 #   sim-calm              60 seeds with calm times between faults, some with watchdogs
@@ -122,7 +122,7 @@ for name in "$@"; do
     sim-settings) words=(sim -- --search 2 --every-setting) ;;
     sim-watch) words=(sim -- --seeds 10001-11000 --hours 20 --focus serves-badly) ;;
     sim-days) words=(sim -- --days 7001-8000) ;;
-    sim-cures) words=(sim -- --days 7001-7300 --with-fault --against df674357) ;;
+    sim-cures) words=(sim -- --days 7001-7300 --with-fault --against "$(<scripts/last-release)") ;;
     sim-search) words=(sim -- --search) ;;
     sim-triples) words=(sim -- --search --only 'agent|witness|^crash a$') ;;
     sim-instant) words=(sim -- --search 2 --token 30) ;;

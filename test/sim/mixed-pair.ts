@@ -1,4 +1,4 @@
-// Compares this release with the oldest peer, whose core comes from the history of the repository.
+// Compares this release with the last one, whose core comes from the history of the repository.
 //
 //   sim-mixed     Faults of agents and guards, with that release on either host. A mixed pair may
 //                 break no rule that a pair of that release keeps, and have no longer outage. In
@@ -9,7 +9,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { firstCib } from "../../agent/core/configuration/index.ts";
-import { OLDEST_PEER } from "../../agent/core/model/index.ts";
 import { messageOf } from "../../base/index.ts";
 import { loadLastRelease } from "../support/last-release.ts";
 import { playScenario } from "./scenario-script.ts";
@@ -28,9 +27,9 @@ interface Release {
 
 /** The simulated processes of a release, with its core. They run on today's hosts. */
 function loadRelease(): Release {
-  const files = ["test/sim/world/agent-process.ts"];
-  const program = loadLastRelease<{ AgentProcess: typeof AgentProcess }>(files).AgentProcess;
-  return { name: OLDEST_PEER, program };
+  const files = ["agent/core/model/index.ts", "test/sim/world/agent-process.ts"];
+  const last = loadLastRelease<{ RELEASE: string; AgentProcess: typeof AgentProcess }>(files);
+  return { name: last.RELEASE, program: last.AgentProcess };
 }
 
 /** `served`: at each point where the scenario waits, and at its end without an operator. */

@@ -32,18 +32,32 @@ const PAIRS = readdirSync(KEPT, { recursive: true, encoding: "utf8" })
 
 const readJson = (path: string) => JSON.parse(readFileSync(path, "utf8"));
 
-/** As the last release has printed them. No release before it had other defaults. */
-const RELEASED_DEFAULTS: NameValues = Object.fromEntries(
-  readJson(join(KEPT, "0.9.0/surface.json")).properties.map(
+/** As the last release has printed them. */
+const LAST_DEFAULTS: NameValues = Object.fromEntries(
+  readJson(join(KEPT, "0.10.0/surface.json")).properties.map(
     (one: { name: string; default: string }) => [one.name, one.default],
   ),
 );
+/** As 0.9.0 has printed them. No release before it had other defaults. */
+const EARLY_DEFAULTS: NameValues = {
+  ...LAST_DEFAULTS,
+  "auto-recovery": "false",
+  "drain-timeout": "2s",
+  "hold-connections": "false",
+  "protect-edits": "false",
+  "server-units": "false",
+  "service-watch": "warn",
+  "witness-backs-fencing": "false",
+  "witness-fail-static": "false",
+  "witness-fast-takeover": "false",
+};
 
 /** Asserts that `cib` has the values in force that `stored` had in its release. */
 function assertSameValues(cib: Cib, stored: NameValues): void {
   const defaults = Object.fromEntries(PROPERTIES.map((one) => [one.name, one.default]));
   const inForce = { ...defaults, ...findUnwrittenValues(cib), ...cib.properties };
-  assert.deepEqual(inForce, { ...RELEASED_DEFAULTS, ...stored });
+  // Later releases write out each property whose default has changed.
+  assert.deepEqual(inForce, { ...EARLY_DEFAULTS, ...stored });
 }
 
 function readStoredProperties(path: string): NameValues {

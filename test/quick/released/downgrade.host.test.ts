@@ -1,4 +1,4 @@
-/** The last release reads the configuration that this one writes. Its own code says so. */
+/** Earlier releases read the configuration that this one writes. Their own code says so. */
 import assert from "node:assert/strict";
 import { suite, suiteSetup, test } from "mocha";
 import {
@@ -10,10 +10,10 @@ import {
 import { NO_NOTES } from "../../../agent/core/model/index.ts";
 import { openCib, sealCib } from "../../../agent/wire/index.ts";
 import { FULL_CIB } from "../../support/configuration/full-cib.ts";
-import { loadLastRelease } from "../../support/last-release.ts";
+import { loadLastRelease, loadOldestPeer } from "../../support/last-release.ts";
 
 interface Release {
-  readonly describeNewer: typeof describeUnstamped;
+  readonly describeUnstamped: typeof describeUnstamped;
   readonly openCib: typeof openCib;
   readonly parseCib: typeof parseCib;
   readonly sealCib: typeof sealCib;
@@ -30,15 +30,27 @@ const CASES = {
   },
 };
 
+const FILES = ["agent/core/configuration/index.ts", "agent/wire/files/disk-records.ts"];
+
 suite("the configuration beside the last release", () => {
+  compareWith(() => loadLastRelease(FILES));
+});
+
+suite("the configuration beside the oldest peer", () => {
+  compareWith(() => {
+    const oldest = loadOldestPeer<Release & { readonly describeNewer: typeof describeUnstamped }>([
+      ...FILES,
+      "agent/core/agent/queries/ring-members.ts",
+    ]);
+    return { ...oldest, describeUnstamped: oldest.describeNewer };
+  });
+});
+
+function compareWith(load: () => Release): void {
   let last: Release;
 
   suiteSetup(() => {
-    last = loadLastRelease([
-      "agent/core/agent/queries/ring-members.ts",
-      "agent/core/configuration/parse-cib.ts",
-      "agent/wire/files/disk-records.ts",
-    ]);
+    last = load();
   });
 
   for (const [name, cib] of Object.entries(CASES)) {
@@ -51,7 +63,7 @@ suite("the configuration beside the last release", () => {
 
     test(`${name}: both say the same of it in a hello`, () => {
       assert.deepEqual(stampOf(cib), last.stampOf(cib));
-      assert.deepEqual(describeUnstamped(cib), last.describeNewer(cib));
+      assert.deepEqual(describeUnstamped(cib), last.describeUnstamped(cib));
     });
   }
-});
+}

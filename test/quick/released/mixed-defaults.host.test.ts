@@ -1,4 +1,4 @@
-/** A pair of this release and the last one agrees on every property. Both run their own core. */
+/** A pair of this release and the oldest peer agrees on every property. Both run their own core. */
 import assert from "node:assert/strict";
 import { suite, suiteSetup, test } from "mocha";
 import { propertiesOf } from "../../../agent/core/agent/index.ts";
@@ -20,7 +20,7 @@ import { ask, FIRST_CHANGES } from "../../sim/faults/workload.ts";
 import { Simulation, TWO_NODE } from "../../sim/simulation.ts";
 import { AgentProcess } from "../../sim/world/agent-process.ts";
 import { otherSide, type Side } from "../../sim/world/network.ts";
-import { loadLastRelease } from "../../support/last-release.ts";
+import { loadOldestPeer } from "../../support/last-release.ts";
 
 const THIS = { AgentProcess, openCib, propertiesOf, readProperty, sealCib };
 type Release = typeof THIS;
@@ -102,12 +102,12 @@ function readAll(release: Release, properties: NameValues) {
   );
 }
 
-suite("the properties of a pair with the last release", () => {
+suite("the properties of a pair with the oldest peer", () => {
   let last: Release;
   const { properties } = plainCib();
 
   suiteSetup(() => {
-    last = loadLastRelease([
+    last = loadOldestPeer([
       "agent/core/agent/queries/effective-values.ts",
       "agent/core/model/configuration/read-property.ts",
       "agent/wire/files/disk-records.ts",

@@ -9,7 +9,7 @@ import { parseCib } from "../../../agent/core/configuration/index.ts";
 import { openDisk } from "../../../agent/shell/cluster-disk.ts";
 import { RecordFile } from "../../../agent/shell/heartbeat/index.ts";
 import { readClusterFiles } from "../../../agent/shell/read-cluster-files.ts";
-import { decodeEvent } from "../../../agent/wire/index.ts";
+import { decodeEvent, encodeEtcdQuery, parseEtcdAnswer } from "../../../agent/wire/index.ts";
 import { asObject } from "../../../base/index.ts";
 import { readCibDocument } from "../../../ctl/cib-xml/read/read-cib-document.ts";
 import { writeCib } from "../../../ctl/cib-xml/write/write-cib.ts";
@@ -34,7 +34,7 @@ interface Surface {
 }
 
 /** Only the last release promises its commands, options and agents. */
-const LAST_RELEASE = "0.9.0";
+const LAST_RELEASE = "0.10.0";
 const NODES = ["ip1", "ip2"];
 
 const readJson = (path: string): unknown => JSON.parse(readFileSync(resolve(KEPT, path), "utf8"));
@@ -62,6 +62,12 @@ function readConfiguration(pair: string, folder: string): unknown {
 function listUndocumented(): readonly unknown[] {
   const { commands } = asObject(readJson(`${LAST_RELEASE}/undocumented.json`));
   return Array.isArray(commands) ? commands : [];
+}
+
+/** The paths of all kept files with this name. */
+function listNamed(name: string): readonly string[] {
+  const paths = readdirSync(KEPT, { recursive: true, encoding: "utf8" });
+  return paths.filter((path) => basename(path) === name);
 }
 
 function isSurface(value: unknown): value is Surface {
@@ -174,11 +180,6 @@ suite(`what release ${LAST_RELEASE} offered`, () => {
 });
 
 suite("records in /run of earlier releases, which an upgraded agent reads", () => {
-  const listNamed = (name: string) =>
-    readdirSync(KEPT, { recursive: true, encoding: "utf8" }).filter(
-      (path) => basename(path) === name,
-    );
-
   for (const path of listNamed("ownership.json")) {
     test(`${path} is read with its addresses`, () => {
       const { found } = new RecordFile(join(KEPT, dirname(path)), assert.fail);
@@ -194,6 +195,26 @@ suite("records in /run of earlier releases, which an upgraded agent reads", () =
         lost(stored, new DrainStore(join(KEPT, dirname(path)), assert.fail).record),
         [],
       );
+    });
+  }
+});
+
+suite("records in etcd of earlier releases", () => {
+  for (const path of listNamed("etcd.txt")) {
+    test(`${path} is read whole`, () => {
+      const lines = readFileSync(join(KEPT, path), "utf8").trim().split("\n");
+      const [own = "", ownText = "", peer = "", peerText = ""] = lines;
+      const kvs = [
+        { key: btoa(own), value: btoa(ownText) },
+        { key: btoa(peer), value: btoa(peerText) },
+      ];
+      const text = JSON.stringify({ responses: [{ response_range: { kvs } }] });
+      const answer = parseEtcdAnswer(text, { own, peer });
+      assert.ok(answer.kind === "answered");
+      // etcd compares the bytes before it lets the agent replace a record.
+      const query = encodeEtcdQuery({ expected: answer.records, write: {} }, { own, peer });
+      const { compare } = JSON.parse(query);
+      assert.deepEqual(lost(kvs, compare), []);
     });
   }
 });
