@@ -29,6 +29,8 @@ export interface CommandSpec {
   readonly headings?: Readonly<Record<string, readonly string[]>>;
   /** For a command that may take long: the progress line, until the command names a step. */
   readonly progress?: string;
+  /** Gets the words as they were typed, also if the parser then refuses them. */
+  readonly beforeParsing?: Run;
 }
 
 /** The option of every command that shows something. */
@@ -86,6 +88,12 @@ export function addCommand(
     const isOne = /[<[]/.test(flags) && !flags.includes("...");
     if (isOne) command.option(flags, description, onlyOnce(flags));
     else command.option(flags, description);
+  }
+  const { beforeParsing } = spec;
+  if (beforeParsing !== undefined) {
+    parent.hook("preSubcommand", (_parent, chosen) =>
+      chosen === command ? beforeParsing(open({}), parent.args) : undefined,
+    );
   }
   command.action(async (guarded: readonly string[]) => {
     const given = guarded.map(unguard);

@@ -4,6 +4,7 @@ import {
   type DeployNews,
   type DeployStop,
   type FolderFault,
+  isBeforePairing,
   REVISION_BYTES_MAX,
   REVISION_FILES_MAX,
   type Revision,
@@ -38,6 +39,7 @@ const REMARKS_SHOWN = 5;
 const INPUT_STOPS: readonly StopCode[] = [
   "notServer",
   "noRevision",
+  "beforePairing",
   "noDraft",
   "badFolder",
   "badCheck",
@@ -121,6 +123,14 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
   noRevision: ({ subject }, id) => [
     `${id} has no ${subject === "" ? "earlier revision" : `revision ${subject}`}.`,
     `See: lbctl resource revisions ${id}`,
+  ],
+  beforePairing: ({ node, subject }) => [
+    `Revision ${subject} has the files that ${node} had before it got the site.`,
+    "If those are the site's own earlier files, add --force.",
+  ],
+  nothingToUndo: ({ node, subject, detail }, id) => [
+    `The last deployment on ${node} changed nothing, so there is nothing to roll back.`,
+    `To undo revision ${subject}, which is in force: lbctl resource rollback ${id} ${detail}`,
   ],
   badFolder: ({ subject }) => [
     `"${subject}" cannot be deployed.`,
@@ -522,7 +532,8 @@ export function renderRevisions(list: {
   const lines = list.revisions.toReversed().flatMap((one) => {
     const { number, state, node, by, restores, changes, changeCount } = one;
     const shown = number === list.inForce ? "in force" : state;
-    const who = state === "found" ? `on ${node}` : by;
+    const when = isBeforePairing(one) ? ", before it got the site" : "";
+    const who = state === "found" ? `on ${node}${when}` : by;
     const back = restores === 0 ? "" : `, back to ${restores}`;
     const named = changes.slice(0, CHANGES_SHOWN).map(({ how, path }) => `${how.padEnd(8)}${path}`);
     const more = named.length > 0 ? changeCount - named.length : 0;

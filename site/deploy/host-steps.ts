@@ -24,6 +24,7 @@ import { checkFiles, checkPutting, checkSpace, putFiles } from "../files/put-fil
 import { Stopped, toStop, unlessFull } from "../files/stopped.ts";
 import { isGenerated } from "../plan/by-products.ts";
 import { openDataFinder } from "../plan/written-files.ts";
+import { forgetAttempt } from "./attempt-mark.ts";
 import {
   commitContent,
   describeMade,
@@ -181,6 +182,7 @@ export function commit(context: StepContext): void {
   if (!revision.isAlone) unlessFull(() => commitContent(context.host, context.plan, left));
   setAwaitsFiles(context.host.runFolder, resource, false);
   closeDrafts(context.host, resource, revision);
+  forgetAttempt(context.host, resource);
   context.host.store.writeList(resource, { ...list, ...(content.site && { site: content.site }) });
 }
 

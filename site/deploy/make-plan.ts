@@ -7,7 +7,6 @@ import {
   type DeployRequest,
   type DeployStop,
   type FileChange,
-  findStepBack,
   isContent,
   isExcluded,
   isInTree,
@@ -38,6 +37,7 @@ import { withHanded, withinFiles, withRestored } from "../plan/hand-in.ts";
 import { listRevisions, NAMED_MAX } from "../plan/list-revisions.ts";
 import { type PairSurvey, planSite, type SitePlan } from "../plan/plan-site.ts";
 import { isSameEntry } from "../plan/three-way.ts";
+import { chooseRestored } from "./choose-restored.ts";
 import {
   ask,
   fetchRevision,
@@ -114,6 +114,7 @@ export async function makePlan(given: Host, request: DeployRequest) {
     {
       ...{ ...found, request, changes, edited, undefinedNames, patch, brought },
       ...{ configCount: configured.length, isCatchingUp: isCatchingUp(request, found) },
+      joining: listJoining(found),
     },
     { node, id: randomUUID(), atWallMs: Date.now() },
   );
@@ -193,6 +194,13 @@ async function recordBrought(host: Host, { brought, folder, restored, pair, site
 function listAdded({ pair, site }: Found): readonly string[] {
   const present = byPath(pair.here.files);
   return site.files.flatMap(({ path, isSingle }) => (isSingle && !present.has(path) ? path : []));
+}
+
+/** Before the first revision, the leader's files are the site. */
+function listJoining({ lists, current, here, there }: Found): readonly string[] {
+  return [there, here]
+    .filter((one, at) => lists[at]?.inForce === 0 && (current || one.files !== here.files))
+    .map(({ node }) => node);
 }
 
 function isCatchingUp({ isAlone }: DeployRequest, { current, pair, site }: Found): boolean {
@@ -627,12 +635,8 @@ async function readRevisions(host: Host, { order }: DeployedServer, request: Dep
   if (request.revision === null && own.inForce < other.inForce && !request.isForced) {
     throw new Stopped("behind", String(other.inForce));
   }
-  const wanted = request.revision || findStepBack(all, current?.number ?? 0);
-  const restored = all.find(({ number }) => number === wanted);
-  if (request.revision !== null && restored === undefined) {
-    throw new Stopped("noRevision", String(request.revision || ""));
-  }
-  const found = { current, restored: request.revision === null ? undefined : restored };
+  const restored = chooseRestored(host, { ...request, resource }, all, current?.number ?? 0);
+  const found = { current, restored };
   for (const one of Object.values(found)) await fetchRevision(host, one?.files ?? "");
   return { ...found, lists: [other, own] as const };
 }

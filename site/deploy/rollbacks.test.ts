@@ -141,3 +141,46 @@ suite("a rollback and the files outside the configuration", () => {
     );
   });
 });
+
+suite("a rollback and the files that a host had before it got the site", () => {
+  let pair: DeployingPair;
+  const read = (host: "ip1" | "ip2") =>
+    pair.on(host, () => readFileSync(pair.site.at("conf/main.conf"), "utf8"));
+
+  setup(async () => {
+    pair = new DeployingPair();
+    pair.put("ip1", { "conf/main.conf": "site", "www/index": "1" });
+    pair.put("ip2", { "conf/main.conf": "stock" });
+    await pair.deploy("ip1");
+  });
+  teardown(() => pair.remove());
+
+  for (const isStored of [false, true]) {
+    test(`no step goes back to them; the list is of 0.10.0: ${isStored}`, async () => {
+      for (const store of isStored ? [pair.store("ip1"), pair.store("ip2")] : []) {
+        const list = store.readList("web");
+        const revisions = list.revisions.map((one) => ({ ...one, replaces: one.number - 1 }));
+        store.writeList("web", { ...list, revisions });
+      }
+      pair.put("ip1", { "conf/main.conf": "change" });
+      await pair.deploy("ip1");
+      assert.equal((await pair.deploy("ip1", { revision: 0 })).status, 0);
+      const { stop } = await pair.deploy("ip1", { revision: 0, isForced: true });
+      assert.deepEqual([stop?.code, read("ip1"), read("ip2")], ["noRevision", "site", "site"]);
+    });
+  }
+
+  test("their number is refused without --force", async () => {
+    const { stop } = await pair.deploy("ip2", { revision: 1, overwrites: true });
+    assert.deepEqual([stop?.code, stop?.node, read("ip2")], ["beforePairing", "ip2", "site"]);
+    await pair.deploy("ip2", { revision: 1, isForced: true });
+    assert.equal(read("ip1"), "stock");
+  });
+
+  test("that holds for a host that has replaced another, too", async () => {
+    pair.restart("ip2", { losesState: true });
+    pair.put("ip2", { "conf/main.conf": "newer stock" });
+    await pair.deploy("ip1", { overwrites: true });
+    assert.equal((await pair.deploy("ip1", { revision: 3 })).stop?.code, "beforePairing");
+  });
+});

@@ -24,6 +24,7 @@ import { withinMs } from "../../agent/shell/clock.ts";
 import { CertificateService } from "../certificates/serve-certificates.ts";
 import { Stopped, toStop } from "../files/stopped.ts";
 import { AgentLink } from "./agent-link.ts";
+import { noteAttempt } from "./attempt-mark.ts";
 import { DEPLOY_CALL_CHECKS } from "./call-shapes.ts";
 import { compareSites, hasStaticSites } from "./compare-sites.ts";
 import {
@@ -169,6 +170,7 @@ class DeploymentDriver {
         if (request.kind !== "drafts") await this.#inspectAgain(true);
         tell(news);
       } else {
+        if (request.revision === null && !request.isPlanOnly) noteAttempt(host, resource);
         if (this.#obstacle !== null) tell({ kind: "retrying", stop: this.#obstacle });
         refuseSecond();
         // A server that is still starting could be neither asked nor reloaded.

@@ -2,6 +2,7 @@
 import {
   type DeployRequest,
   findStepBack,
+  isBeforePairing,
   joinRevisions,
   type Revision,
   type RevisionList,
@@ -23,6 +24,8 @@ interface Numbering
   readonly isCatchingUp?: boolean;
   /** The hosts with edits, each with the digest of its files. */
   readonly edited: readonly (SitePlan["edits"][number] & Pick<Revision, "files">)[];
+  /** The hosts that have never had the site. */
+  readonly joining: readonly string[];
   /** The digest of the changes of the content, or "". Absent: the revision has the content. */
   readonly patch: string | undefined;
 }
@@ -33,6 +36,7 @@ export function listRevisions(
   { node, id, atWallMs }: Pick<Revision, "node" | "id" | "atWallMs">,
 ): { readonly revision: Revision; readonly revisions: readonly Revision[] } {
   const { current, restored, lists, request, files, changes, edited, patch, configCount } = given;
+  const { joining } = given;
   const all = joinRevisions(lists);
   const common = { id, atWallMs, replaces: 0, restores: 0 };
   const format = patch === undefined ? {} : { content: "" };
@@ -41,26 +45,28 @@ export function listRevisions(
   const found = edited.flatMap(({ edits, ...one }): readonly Revision[] => {
     if (edits.length === 0 || known.has(one.files)) return [];
     known.add(one.files);
-    const listed = { changes: current ? edits.slice(0, NAMED_MAX) : [], changeCount: edits.length };
+    const isOfSite = !joining.includes(one.node);
+    const changes = isOfSite ? edits.slice(0, NAMED_MAX) : [];
     const made = { state: "found", files: one.files, node: one.node, by: "" } as const;
     return [
       {
         ...common,
         ...format,
         ...made,
-        ...listed,
-        ...(current?.brought && { brought: current.brought }),
-        replaces: current?.number ?? 0,
+        ...{ changes, changeCount: edits.length },
+        ...(isOfSite && current && { replaces: current.number }),
+        ...(isOfSite && current?.brought && { brought: current.brought }),
         number: ++number,
       },
     ];
   });
   // An edit that was made on both hosts has served before this deployment, and is no part of it.
   const served = restored ? undefined : edited.find(({ wasOnBoth }) => wasOnBoth);
+  const ofSite = [...all, ...found].filter((one) => !isBeforePairing(one));
   const before =
-    [...all, ...found].findLast((one) => one.files === served?.files) ??
+    ofSite.findLast((one) => one.files === served?.files) ??
     current ??
-    [...all, ...found].findLast(({ state }) => state === "found");
+    ofSite.findLast(({ state }) => state === "found");
   // The next rollback undoes the change itself, and not its copy.
   const undone = given.isCatchingUp && before === current && findStepBack(all, before?.number ?? 0);
   const revision: Revision = {

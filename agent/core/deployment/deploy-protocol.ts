@@ -20,6 +20,11 @@ export const DEPLOY_SOCKET = "deploy.sock";
 export const REVISIONS_FOLDER = "revisions";
 /** The file in it that has the deployment under way. */
 export const OPEN_DEPLOYMENT = "open.json";
+/**
+ * The file in the run folder by which `lbctl` says that a deployment was typed. `lb-deploy` adds
+ * the server's id to its name, and removes it with the next revision.
+ */
+export const ATTEMPT_MARK = "deployment-attempted";
 
 /** A server, as the agent of this node knows it now. */
 export interface DeployedServer {

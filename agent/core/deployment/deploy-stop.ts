@@ -4,6 +4,8 @@ import type { NodeName } from "../model/index.ts";
 export type StopCode =
   | "notServer"
   | "noRevision"
+  | "beforePairing"
+  | "nothingToUndo"
   | "badFolder"
   | "badCheck"
   | "tooLarge"

@@ -42,6 +42,7 @@ export {
   withOwnAnswers,
 } from "./compare-answers.ts";
 export {
+  ATTEMPT_MARK,
   compareRequest,
   DEPLOY_SOCKET,
   type DeployedServer,
@@ -83,6 +84,7 @@ export {
   findStepBack,
   findTop,
   findWithdrawal,
+  isBeforePairing,
   isContent,
   isData,
   isExcluded,

@@ -223,6 +223,16 @@ function withoutOrphans(files: readonly FileEntry[], known: readonly FileEntry[]
 }
 
 /**
+ * True for the files that a host had before it got the site, such as its distribution's. They are
+ * listed, but are no revision of the site. Edits that a deployment has found name their changes.
+ */
+export function isBeforePairing(
+  revision: Pick<Revision, "state" | "replaces" | "changes">,
+): boolean {
+  return revision.state === "found" && revision.replaces === 0 && revision.changes.length === 0;
+}
+
+/**
  * The revision that a rollback without a number brings; 0: none. After a step back that is the one
  * before, and not the one that the step has withdrawn.
  */
@@ -234,7 +244,8 @@ export function findStepBack(all: readonly Revision[], from: number): number {
     // Edits that a deployment has found are no deployment, so no step undoes them.
     steps.set(number, state === "found" ? (steps.get(replaces) ?? 0) : before);
   }
-  return steps.get(from) ?? 0;
+  const step = steps.get(from) ?? 0;
+  return all.some((one) => one.number === step && isBeforePairing(one)) ? 0 : step;
 }
 
 /** The rollback that has replaced a revision with older files; 0: there is none. */

@@ -49,6 +49,7 @@ import { DRAIN, parseDrain } from "../step-aside.ts";
 import { followTransfer } from "../transfer-progress.ts";
 import { inspectNodes, listPageWarnings } from "./agent-commands.ts";
 import { FOLDER_OPTIONS, type FolderChoice, parseFolderChoice } from "./deploy-folder.ts";
+import { markAttempt } from "./mark-attempt.ts";
 import { findOnlyServer } from "./only-server.ts";
 import {
   askForContent,
@@ -89,6 +90,7 @@ export const DEPLOY_COMMANDS: readonly CommandSpec[] = [
       ["--overwrite-content", "replace the other host's changes of the content too"],
     ],
     progress: PLANNING,
+    beforeParsing: markAttempt,
     run: (call, words) => {
       const resource = optionalWord(words, "resource deploy [ID]");
       return begin(call, { kind: "deploy", resource, revision: null, ...parseFolderChoice(call) });

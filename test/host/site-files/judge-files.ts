@@ -17,6 +17,8 @@ export const PROPERTIES = {
   "way-back": "the printed command brings back what a bare --with-content has replaced",
   arrives: "a deployment brings the configuration, the pages and the release to the other host",
   "goes-back": "a rollback or a restore brings the former configuration back",
+  pairing: "no rollback brings what a host had before it got the site",
+  unasked: "after a deployment that changed nothing, a rollback without a number undoes no other",
   ends: "each command ends, and one that nothing disturbs succeeds",
 } as const;
 

@@ -68,6 +68,8 @@ class Player {
   readonly #revisions = new Map<number, Setup>();
   /** What a plain rollback has to bring back; null: not known. */
   #former: Setup | null = null;
+  /** The hosts on which a deployment has changed nothing, since the last revision. */
+  readonly #attempted = new Set<Host>();
   #backup: Setup | null = null;
   /** False after a restore, until a deployment succeeds: the product may then refuse one. */
   #isInStep = true;
@@ -97,6 +99,7 @@ class Player {
     } else if (step.kind === "reinstall") {
       this.trace.push({ line: `${host} is lost, and installed again` });
       this.#members.delete(host);
+      this.#attempted.delete(host);
       await this.#pair.call(host, "reinstall", this.#site);
     }
   }
@@ -121,6 +124,7 @@ class Player {
     this.#judgeVersions(outcome, ({ from }) => kept.includes(from?.text ?? ""));
     if (outcome.written.length === 0) this.#expectSuccess(outcome);
     if (outcome.status === 0) this.#members.add(joiner);
+    this.#attempted.clear();
     this.#former = null;
   }
 
@@ -155,6 +159,8 @@ class Player {
       });
     }
     const isDone = this.#noteRevision(outcome, setup);
+    if (isDisturbed) this.#attempted.clear();
+    else if (!isDone) this.#attempted.add(host);
     // A deployment whose command was interrupted may have been completed all the same.
     if (isDone || isDisturbed)
       [this.#former, this.#recent] = [isDone && isCalm ? former : null, []];
@@ -176,7 +182,9 @@ class Player {
     // The first two are the files that the join has found, and those that it has brought.
     const numbers = [1, 2, ...this.#revisions.keys(), ...this.#revisions.keys()];
     const number = step.form === "number" ? (numbers[step.choice % numbers.length] ?? 1) : null;
-    const wanted = number === null ? this.#former : (this.#revisions.get(number) ?? null);
+    const isUnasked = number === null && this.#attempted.has(step.host);
+    const former = isUnasked ? null : this.#former;
+    const wanted = number === null ? former : (this.#revisions.get(number) ?? null);
     const more = { plain: "", number: ` ${number}`, "with-content": " --with-content" }[step.form];
     const outcome = await this.#lbctl(step, `resource rollback web --yes${more}`);
     const { before, after, isDisturbed, written } = outcome;
@@ -198,6 +206,14 @@ class Player {
       for (const host of HOSTS)
         this.#expect("goes-back", host, this.#differ(wanted, after[host]), { wanted, after });
     }
+    if (isUnasked) this.checked.push("a rollback follows a deployment that changed nothing");
+    for (const host of HOSTS.filter((one) => this.#hasSite(before[one]))) {
+      const undone = isUnasked ? this.#differ(this.#setupOf(before[host]), after[host]) : [];
+      const lost = this.#hasSite(after[host]) ? [] : [this.#site.configs[0]];
+      this.#expect("unasked", host, undone, { wanted: before[host], after });
+      this.#expect("pairing", host, lost, { wanted: before[host], after });
+    }
+    if (isDisturbed) this.#attempted.clear();
     this.#noteRevision(outcome, this.#setupOf(after[step.host]));
     this.#former = null;
     if (step.takesWayBack && !isDisturbed && replaced.length > 0 && this.violations.length === 0)
@@ -286,14 +302,19 @@ class Player {
     if (number === undefined) return false;
     this.#revisions.set(Number(number), setup);
     this.#isInStep = true;
+    this.#attempted.clear();
     return true;
   }
 
   /** True if both hosts run the site with the same setup, so that nothing excuses a refusal. */
   #isCalm({ ip1, ip2 }: Effect["before"]): boolean {
+    const isSame = this.#differ(this.#setupOf(ip1), ip2).length === 0;
+    return this.#isInStep && this.#hasSite(ip1) && isSame;
+  }
+
+  #hasSite(snapshot: Snapshot): boolean {
     const { configs, root } = this.#site;
-    const hasSite = ip1[configs[0]]?.text.includes(root) === true;
-    return this.#isInStep && hasSite && this.#differ(this.#setupOf(ip1), ip2).length === 0;
+    return snapshot[configs[0]]?.text.includes(root) === true;
   }
 
   /** Pages are files in a root that only root or the one who deploys can write to. */

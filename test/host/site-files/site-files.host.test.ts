@@ -8,6 +8,7 @@ const FIXED =
 /** What the fixed seeds have to reach, so that no property holds for lack of cases. */
 const REACHED = [
   ...["a page arrives", "a rollback goes back", "a way back is taken", "a backup is restored"],
+  "a rollback follows a deployment that changed nothing",
   ...["fails", "cancelled", "crashes", "cut"].map((kind) => `a fault strikes: ${kind}`),
 ];
 
