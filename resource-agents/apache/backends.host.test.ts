@@ -1,7 +1,16 @@
 /** Orders for the backends of a real httpd, which listens on loopback. */
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,7 +26,7 @@ import { APACHE_AGENT } from "./index.ts";
 
 const MODULES = [
   ...["authz_host", "alias", "setenvif", "rewrite", "ssl", "proxy", "proxy_http"],
-  ...["proxy_balancer", "slotmem_shm", "lbmethod_byrequests"],
+  ...["proxy_balancer", "slotmem_shm", "lbmethod_byrequests", "cache", "cache_disk", "headers"],
 ];
 const { backends, listBackends } = APACHE_BACKENDS;
 
@@ -147,6 +156,41 @@ suite("the backends of a real httpd", function () {
         assert.doesNotMatch(await get("/lb-cluster-backends", headers), /nonce/);
       }
       assert.deepEqual(readdirSync(join(folder, "run")), ["httpd.pid"]);
+    });
+  }
+
+  for (const quick of ["On", "Off"]) {
+    /** Stores all that a setting can make it store. */
+    const cache = () => {
+      mkdirSync(join(folder, "cache"));
+      chmodSync(join(folder, "cache"), 0o777);
+      return `CacheRoot ${folder}/cache\nCacheEnable disk /\nCacheQuickHandler ${quick}
+        CacheIgnoreCacheControl On\nCacheIgnoreNoLastMod On\nCacheStoreNoStore On
+        CacheStorePrivate On\nHeader set Cache-Control "public, max-age=600"\n`;
+    };
+
+    test(`a cache with CacheQuickHandler ${quick} gets no page of a manager`, async () => {
+      const manager = `<Location /bm>\nSetHandler balancer-manager
+        Require expr "%{HTTP_USER_AGENT} == 'lb-cluster'"\n</Location>\nProxyPass /bm !\n`;
+      await start(site("shop.example", cache() + pool() + manager + pass), false);
+      await order(nameOf(a), "maint");
+      assert.doesNotMatch(await get("/bm", { "user-agent": "client" }), /nonce/);
+    });
+
+    test(`a cache with CacheQuickHandler ${quick} loses the page that it has stored`, async () => {
+      await start(site("shop.example", cache() + pool() + pass));
+      // The lines and the request of release 0.10.0.
+      const path = join(folder, "conf.d/lb-cluster-backends.conf");
+      writeFileSync(path, readFileSync(path, "utf8").replace(" no-cache", ""));
+      await reload();
+      const digest = createHash("sha1").update("key").digest("hex");
+      writeFileSync(join(folder, `run/lb-cluster-key-${digest}`), "");
+      await get("/lb-cluster-backends", { "x-lb-cluster-key": "key" });
+      assert.match(await get("/lb-cluster-backends"), /nonce/);
+      for (const mode of ["maint", "ready"] as const) {
+        await order(nameOf(a), mode);
+        assert.doesNotMatch(await get("/lb-cluster-backends"), /nonce/);
+      }
     });
   }
 

@@ -52,7 +52,10 @@ export interface ManagerOrder {
   readonly mode: BackendMode;
 }
 
-/** Reads the page. With an order, the page shows the state after it. */
+/**
+ * Reads the page. With an order, the page shows the state after it. Every request is a POST, whose
+ * answer no setting of mod_cache stores, and which invalidates a copy that is stored already.
+ */
 export async function askManager(
   context: ResourceAgentContext,
   { url, host, keyFolder }: ManagerPlace,
@@ -72,12 +75,11 @@ export async function askManager(
       host,
       bytesMax: PAGE_MAX_BYTES,
       headers: {
-        "cache-control": "no-cache, no-store",
         ...(keyFile !== null && { [KEY_HEADER]: key }),
-        ...(order && { "content-type": "application/x-www-form-urlencoded" }),
+        "content-type": "application/x-www-form-urlencoded",
         referer: `${url.protocol}//${serverName ? bracketed(serverName) : (host ?? url.host)}/`,
       },
-      ...(order && { form: formOf(order) }),
+      form: order === undefined ? "" : formOf(order),
     });
     if (page.kind === "failed")
       return failure(`does not answer: ${page.reason}`, page.cause === "cut");

@@ -109,7 +109,8 @@ export function planSetup(
 
 /**
  * The handler is inside the condition: a `<Location />` of a virtual host is merged later, and
- * would replace a `Require` that guarded it. The other lines keep the request from a backend.
+ * would replace a `Require` that guarded it. The other lines keep the request from a backend,
+ * and its answer out of the cache.
  */
 function linesFor(keyFolder: string): string {
   return `# For "lbctl backend". A request needs a key that root has just made on this host.
@@ -124,7 +125,7 @@ function linesFor(keyFolder: string): string {
   </If>
 </Location>
 <IfModule setenvif_module>
-  SetEnvIf Request_URI "^${OWN_MANAGER_PATH}$" no-proxy
+  SetEnvIf Request_URI "^${OWN_MANAGER_PATH}$" no-proxy no-cache
 </IfModule>
 `;
 }
