@@ -32,22 +32,3 @@ export interface ListedGroups {
   /** The lines that let the server take orders. `path` "": it includes no folder for them. */
   readonly setup?: { readonly path: string; readonly text: string };
 }
-
-/** The backends of one server on one host. */
-export interface ServerBackends extends ListedGroups {
-  readonly resource: string;
-  /** The name of its program, such as `httpd`. */
-  readonly server: string;
-  readonly isRunning: boolean;
-  readonly groups: readonly {
-    readonly name: string;
-    /** The paths that lead to it. */
-    readonly paths: readonly string[];
-    /** `address`: `HOST:PORT`, or the path of a socket. */
-    readonly members: readonly (ListedBackend & { readonly address: string })[];
-  }[];
-  /** The orders that this host has stored, by the name of the backend. */
-  readonly orders: Readonly<Record<string, BackendMode>>;
-  /** Why the server does not follow them; "": it does. */
-  readonly problem: string;
-}

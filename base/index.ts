@@ -26,7 +26,6 @@ export type {
   BackendMode,
   ListedBackend,
   ListedGroups,
-  ServerBackends,
 } from "./backend-listing.ts";
 export { addDuration, isRealDay, matchesDateSpec, parseTimeS } from "./calendar.ts";
 export {

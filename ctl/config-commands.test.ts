@@ -39,6 +39,7 @@ class Lab {
       },
       runCommand: unused,
       readFiles: unused,
+      query: unused,
       drill: unused,
       stepAside: unused,
       testAlerts: unused,

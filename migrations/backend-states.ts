@@ -1,17 +1,15 @@
 /** `backend-orders.json`: the backends that an operator has put into maintenance. */
-import { COUNT, choice, list, mapOf, object, TEXT } from "../agent/core/model/index.ts";
+import { BACKEND_MODE, COUNT, list, mapOf, object, TEXT } from "../agent/core/model/index.ts";
 import { openChecked } from "./opened.ts";
-
-const MODE = choice(["ready", "drain", "maint"]);
 
 /** A list of `BackendOrder`. */
 export const BACKEND_ORDERS = list(
-  object({ resource: TEXT, name: TEXT, mode: MODE, count: COUNT, node: TEXT }),
+  object({ resource: TEXT, name: TEXT, mode: BACKEND_MODE, count: COUNT, node: TEXT }),
 );
 
 const BACKENDS = object({
   orders: BACKEND_ORDERS,
-  seen: mapOf(object({ worker: TEXT, modes: mapOf(MODE) })),
+  seen: mapOf(object({ worker: TEXT, modes: mapOf(BACKEND_MODE) })),
 });
 
 /** The orders, and the last reading of each server. */

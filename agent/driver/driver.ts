@@ -106,6 +106,7 @@ const PERFORM: { readonly [Kind in EffectKind]: Perform<Kind> } = {
   probeAddresses: (effect, { prober }) => prober.probe(effect),
   askWitness: (effect, { witness }) => witness.ask(effect),
   readFiles: ({ askId, names }, { files }) => files.read(askId, names),
+  answerQuery: ({ askId, query }, { queries }) => queries.answer(askId, query),
   probeOffered: (places, { serviceProbes }) => serviceProbes.probeOffered(places),
   focusWatch: ({ focus }, { serviceProbes }) => serviceProbes.focus(focus),
   fence: ({ callId, order }, { fenceDevices }) => fenceDevices.fence(callId, order),

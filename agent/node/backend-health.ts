@@ -8,9 +8,9 @@ import {
   type ListedBackend,
   type ListedGroups,
   type ServedParts,
-  type ServerBackends,
 } from "../../base/index.ts";
 import { showBackend } from "../../linux/web-checks/index.ts";
+import type { ServerBackends } from "../core/model/index.ts";
 import { BackendSample } from "../shell/service-probes/index.ts";
 
 /** A backend that answers is tried this often. One that has failed is tried in every round. */

@@ -7,7 +7,6 @@ import {
   isSameContent,
   messageOf,
   parseJson,
-  type ServerBackends,
 } from "../../base/index.ts";
 import { readText } from "../../linux/host-checks/index.ts";
 import { openBackendOrders } from "../../migrations/index.ts";
@@ -35,9 +34,10 @@ import {
   noteDownBackends,
 } from "../core/deployment/index.ts";
 import {
-  type BackendsDepth,
+  type NodeQuery,
   type ResourceNote,
   renderResourceAgentName,
+  type ServerBackends,
   withoutNumber,
 } from "../core/model/index.ts";
 import { withinMs } from "../shell/clock.ts";
@@ -126,7 +126,7 @@ export class BackendKeeper {
   }
 
   /** The backends of each server. One that is being started or reloaded is left out. */
-  async list(depth: BackendsDepth): Promise<readonly ServerBackends[]> {
+  async list({ depth }: NodeQuery<"backends">): Promise<readonly ServerBackends[]> {
     const describe = async (server: Server): Promise<ServerBackends> => {
       const { resource, agent, context } = server;
       if (depth !== "known") await withinMs(this.#look(agent, context, "list"), LOOK_MAX_MS);

@@ -33,9 +33,9 @@ import {
   restingResources,
 } from "../core/agent/index.ts";
 import {
-  type BackendsDepth,
   listClusterMounts,
   listPrimitives,
+  type NodeQuery,
   type OperationReport,
 } from "../core/model/index.ts";
 import { type Driver, openDriver } from "../driver/index.ts";
@@ -64,6 +64,7 @@ import { openDeepLooks, openMonitorTrials } from "../shell/trial-calls.ts";
 import { UnitStops } from "../shell/unit-stops.ts";
 import { keepUnmanagedMark } from "../shell/unmanaged-mark.ts";
 import { openWitness } from "../shell/witnesses.ts";
+import { answerQuery } from "./answer-queries.ts";
 import { BackendKeeper } from "./backend-keeper.ts";
 import { ConnectionKeeper } from "./connection-keeper.ts";
 import { closeNode } from "./end-node.ts";
@@ -75,7 +76,6 @@ import { openAddressProber } from "./open-prober.ts";
 import { ProcessRecorder } from "./open-recorder.ts";
 import { PathKeeper } from "./path-keeper.ts";
 import { reloadForDrain } from "./reload-for-drain.ts";
-import { answerRuntimeQuery } from "./runtime-queries.ts";
 import { SiteKeeper } from "./site-keeper.ts";
 import { useClusterFile } from "./use-cluster-file.ts";
 
@@ -153,12 +153,7 @@ export function openCore(
     strays: addresses,
     inspector: { inspectNow: (askId) => parts.inspector?.use((one) => one.inspectNow(askId)) },
     witness: openWitnessOf(parts),
-    files: openFileReader(
-      (askId, files) => post(parts, { kind: "filesRead", askId, files }),
-      openReportParts({ ...given, ...settings, flush: () => recorder.flush() }),
-      settings.events.tell,
-      (name) => answerRuntimeQuery({ ...given, ...queryPorts(parts) }, name),
-    ),
+    ...openQueries(parts, given, recorder),
     deepLooks: openDeepLooks({
       ...given,
       onLooked: (lookId, finding) => post(parts, { kind: "deepLooked", lookId, finding }),
@@ -246,10 +241,26 @@ function prepareChecks(
   );
 }
 
-function queryPorts(parts: NodeParts) {
+/** The ports that answer queries, and requests for files. */
+function openQueries(
+  parts: NodeParts,
+  given: ReturnType<typeof operationPorts>,
+  recorder: ProcessRecorder,
+) {
+  const { settings } = parts;
+  const ports = { ...given, state: () => parts.driver?.state(), backends: () => parts.backends };
+  const answer = (query: NodeQuery) => answerQuery(ports, query);
   return {
-    state: () => parts.driver?.state(),
-    listBackends: async (depth: BackendsDepth) => parts.backends?.list(depth) ?? [],
+    files: openFileReader(
+      (askId, files) => post(parts, { kind: "filesRead", askId, files }),
+      openReportParts({ ...given, ...settings, flush: () => recorder.flush() }),
+      settings.events.tell,
+      answer,
+    ),
+    queries: {
+      answer: (askId: number, query: NodeQuery) =>
+        void answer(query).then((reply) => post(parts, { kind: "queryAnswered", askId, reply })),
+    },
   };
 }
 

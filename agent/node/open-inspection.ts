@@ -28,12 +28,12 @@ import {
 } from "../shell/inspector/index.ts";
 import { type ClusterFiles, readClusterFiles } from "../shell/read-cluster-files.ts";
 import { checkStartFiles, START_FILES } from "../shell/start-files.ts";
+import { openRuntimeNews } from "./answer-queries.ts";
 import type { ForwardingTrials } from "./forwarding-trials.ts";
 import type { NodeSettings } from "./node-parts.ts";
 import { openSelfTest } from "./open-self-test.ts";
 import { PageKeeper } from "./page-keeper.ts";
 import { PortKeeper } from "./port-keeper.ts";
-import { openRuntimeNews } from "./runtime-queries.ts";
 
 /** No dead node stays a member for this many token timeouts. */
 const OUTLIVED_TIMEOUTS = 2;

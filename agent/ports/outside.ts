@@ -15,6 +15,7 @@ import type {
   KernelTask,
   LeaseRequest,
   MessagePacket,
+  NodeQuery,
   OperationReport,
   OperationRequest,
   PeerExemptions,
@@ -38,6 +39,8 @@ export interface OutsidePorts {
   /** Removes an address that somebody else has added to this host; no event follows. */
   readonly strays: { removeStray(address: AgentEffect & { readonly kind: "removeStray" }): void };
   readonly files: FileReader;
+  /** Each call ends in one `queryAnswered` event, in bounded time. */
+  readonly queries: { answer(askId: number, query: NodeQuery): void };
   readonly deepLooks: DeepLooks;
   readonly serviceProbes: ServiceProbes;
   readonly monitorTrials: MonitorTrials;

@@ -10,7 +10,7 @@
  * Everything from the first clause that is none of these is replaced.
  */
 import { isObject } from "../../base/index.ts";
-import { parseReportPart, RUNTIME_FILE, SUBJECT_KINDS } from "../core/model/index.ts";
+import { parseReportPart, QUERY_FILE, SUBJECT_KINDS } from "../core/model/index.ts";
 
 /** Members whose texts an operator has typed, or the cluster has made of its configuration. */
 const NAMING_MEMBERS: ReadonlySet<string> = new Set([
@@ -33,12 +33,12 @@ const NUMERIC = /^(?:[\d.:TZ+-]+|[\d-]{10} [\d:]+|-?Infinity|\d+(?:ms|s|%))$/;
 /** An IPv6 or hardware address, or an address with its prefix length. */
 const ADDRESS = /^(?:\[?[\da-f]{0,4}(?::[\da-f]{0,4}){2,7}(?:\]:\d+|\/\d+)?|(?:\d+\.){3}\d+\/\d+)$/;
 /**
- * The forms of `subjectKey`, also with codes around it, and of `runtimeEntriesFile`. The core takes
+ * The forms of `subjectKey`, also with codes around it, and of `fileNameOfQuery`. The core takes
  * these apart or builds them again, so a replay needs the name in them to have its usual stand-in.
  */
 const KEYS = [
   new RegExp(`^((?:\\w+ )??(?:${SUBJECT_KINDS.join("|")}) \\S* )(.*)( \\d+(?: \\w+){0,2})$`),
-  new RegExp(`^(${RUNTIME_FILE} \\S+ )(.+)()$`),
+  new RegExp(`^(${QUERY_FILE} \\S+ )(.+)()$`),
 ];
 
 const BETWEEN_CLAUSES = /(?<=[.:;,]) /;

@@ -326,6 +326,18 @@ suite("files that a person asked to see", () => {
     assert.equal(replayRecording(text).kind, "same");
   });
 
+  test("the answer to a query is left out too", () => {
+    const { step, close } = openAgent();
+    startPair(step);
+    step(
+      { kind: "queryAnswered", askId: 1, reply: { kind: "answered", answerJson: file.text } },
+      3,
+    );
+    const [text = ""] = close();
+    assert.ok(text.includes("queryAnswered") && !text.includes("secret"));
+    assert.equal(replayRecording(text).kind, "same");
+  });
+
   test("they are left out of what the peer says, and the answer to it too", () => {
     const { step, close } = openAgent();
     startPair(step);

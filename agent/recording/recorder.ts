@@ -275,6 +275,7 @@ const IDLE: ReadonlySet<AgentEffect["kind"]> = new Set([
   "reply",
   "askWitness",
   "readFiles",
+  "answerQuery",
 ]);
 
 function isDecision({ kind }: AgentEffect): boolean {

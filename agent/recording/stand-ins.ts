@@ -107,7 +107,8 @@ export class StandIns {
       const items = value.map((each: unknown) => this.replace(each));
       return items.some((each, at) => each !== value[at]) ? items : value;
     }
-    if (isShownFile(value)) return this.#replaceFile(value);
+    if (isShownFile(value)) return { ...value, text: this.#fill(value.text) };
+    if ("answerJson" in value) return { ...value, answerJson: this.#fill(`${value.answerJson}`) };
     if (isStamp(value)) this.#hideForeignStamp(value.digest);
     let isSame = true;
     const members = Object.entries(value).map(([key, inner]: [string, unknown]) => {
@@ -134,11 +135,10 @@ export class StandIns {
     this.#digests.set(digest, String(this.#digests.size).padStart(DIGEST_CHARACTERS, "-"));
   }
 
-  /** No decision depends on the content of a file, so only its length is kept. */
-  #replaceFile(file: ShownFile): ShownFile {
-    if (file.text === "") return file;
-    this.#hasFiles = true;
-    return { ...file, text: FILLER.repeat(jsonBytes(file.text)) };
+  /** No decision depends on the content of a file or of an answer, so only its length is kept. */
+  #fill(text: string): string {
+    if (text !== "") this.#hasFiles = true;
+    return FILLER.repeat(jsonBytes(text));
   }
 
   #standIn(secret: string): string {

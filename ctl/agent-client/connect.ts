@@ -28,6 +28,7 @@ import {
   type FencingRequest,
   isReleasedWord,
   isReleaseTooOld,
+  type NodeQuery,
   OLDEST_PEER,
   type SchedulerInput,
   type ShownFile,
@@ -111,6 +112,8 @@ export interface AgentClient {
   runCommand(command: Command): Promise<readonly string[]>;
   /** Texts of files as `node` has them; at most 8 names. */
   readFiles(node: string, names: readonly string[]): Promise<readonly ShownFile[]>;
+  /** The JSON of the answer of `node`. Use `askNode`, which checks it. */
+  query(node: string, query: NodeQuery): Promise<string>;
   /** Makes `node` check the requirements of its resources, and waits for that. */
   inspectNow(node: string): Promise<void>;
   /** Sends a drill order to `node`; returns the drill's progress. */
@@ -188,6 +191,10 @@ export async function connectAgent(
     readFiles: async (node, names) => {
       const reply = await calls.unary("ReadFiles", { node, names }, CHANGE_TIMEOUT_MS);
       return asList(reply["files"]).filter(isShownFile);
+    },
+    query: async (node, query) => {
+      const message = { node, queryJson: JSON.stringify(query) };
+      return String((await calls.unary("Query", message, CHANGE_TIMEOUT_MS))["answerJson"]);
     },
     inspectNow: async (node) => {
       await calls.unary("InspectNow", { node }, CHANGE_TIMEOUT_MS);

@@ -23,6 +23,7 @@ async function run(line: string): Promise<readonly [number, string, string]> {
     apply: unused,
     runCommand: unused,
     readFiles: unused,
+    query: unused,
     drill: unused,
     stepAside: unused,
     testAlerts: unused,

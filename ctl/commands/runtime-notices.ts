@@ -1,8 +1,9 @@
 /** Says beforehand which runtime changes a stop or a reload of a server will drop. */
 import type { ShownPlan } from "../../agent/core/deployment/index.ts";
 import { compareRuntime } from "../../agent/core/inspection/index.ts";
-import { type ClusterStatus, RUNTIME_FILE, withoutNumber } from "../../agent/core/model/index.ts";
+import { type ClusterStatus, withoutNumber } from "../../agent/core/model/index.ts";
 import { findBuiltInServer, groupBy, type RuntimeItem, visibleLine } from "../../base/index.ts";
+import { askNode } from "../agent-client/ask-node.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError, orError } from "../ctl-error.ts";
 
@@ -15,16 +16,14 @@ export interface NodeRuntime {
 
 /** Asks the online nodes. One that cannot tell is left out. */
 export async function readRuntime(
-  agent: Pick<AgentClient, "readFiles">,
+  agent: Pick<AgentClient, "query">,
   { nodes }: Pick<ClusterStatus, "nodes">,
 ): Promise<readonly NodeRuntime[]> {
   const asked = nodes
     .filter(({ isOnline }) => isOnline)
     .map(async ({ name: node }) => {
-      const files = await orError(agent.readFiles(node, [RUNTIME_FILE]));
-      const text = files instanceof CtlError ? "" : files[0]?.text;
-      const servers: readonly Omit<NodeRuntime, "node">[] = JSON.parse(text || "[]");
-      return servers.map((server) => ({ ...server, node }));
+      const servers = await orError(askNode(agent, node, { kind: "runtime" }));
+      return servers instanceof CtlError ? [] : servers.map((server) => ({ ...server, node }));
     });
   return (await Promise.all(asked)).flat();
 }

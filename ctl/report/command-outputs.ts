@@ -87,6 +87,7 @@ function withPublicTexts(agent: AgentClient, texts: ReportTexts): AgentClient {
       return { events: shown, hasMore };
     },
     readFiles: async () => [],
+    query: async () => "[]",
   };
 }
 

@@ -4,13 +4,8 @@
  * in a running worker is taken as an order for both hosts, like the command. Orders merge in any
  * sequence: the later one wins.
  */
-import {
-  type BackendMode,
-  compareText,
-  type ServerBackends,
-  shellWord,
-} from "../../../base/index.ts";
-import type { NodeName, ResourceNote } from "../model/index.ts";
+import { type BackendMode, compareText, shellWord } from "../../../base/index.ts";
+import type { NodeName, ResourceNote, ServerBackends } from "../model/index.ts";
 
 /** Most orders that are kept; the oldest of those that say `ready` go first. */
 const ORDERS_MAX = 4000;

@@ -21,8 +21,9 @@ import type {
 } from "./heartbeat/witness-record.ts";
 import type { OperationOutcome } from "./history.ts";
 import type { ResourceId } from "./names.ts";
+import type { NodeQuery } from "./node-query.ts";
 import type { OptionalPart } from "./optional-part.ts";
-import type { ApiReply, ApiRequest } from "./request.ts";
+import type { ApiReply, ApiRequest, QueryReply } from "./request.ts";
 import type { ClientReport, ServiceAnswer, WatchFocus } from "./service-evidence.ts";
 import type { LogEventName } from "./status/cluster-event.ts";
 import type { DeepFinding, HostFacts, Inspection, ShownFile } from "./status/inspection.ts";
@@ -165,6 +166,7 @@ export type AgentEvent =
     }
   | { readonly kind: "sitesCompared"; readonly reports: readonly SiteReport[] }
   | { readonly kind: "filesRead"; readonly askId: number; readonly files: readonly ShownFile[] }
+  | { readonly kind: "queryAnswered"; readonly askId: number; readonly reply: QueryReply }
   /** The requested deep checks that fail; null: that could not be found out. */
   | { readonly kind: "deepLooked"; readonly lookId: number; readonly finding: DeepFinding | null }
   /**
@@ -311,6 +313,7 @@ export type AgentEffect =
       readonly limitMs: number;
     }
   | { readonly kind: "readFiles"; readonly askId: number; readonly names: readonly string[] }
+  | { readonly kind: "answerQuery"; readonly askId: number; readonly query: NodeQuery }
   /** Find out which deep checks of this monitor fail here, within its timeout. */
   | { readonly kind: "lookDeep"; readonly lookId: number; readonly order: OperationRequest }
   /** Request the main pages at these addresses of the peer, or at `hosts` if there are any. */

@@ -305,10 +305,22 @@ export {
   withoutNumber,
 } from "./names.ts";
 export {
+  type BackendsDepth,
+  isQueryForReaders,
+  NODE_QUERY,
+  type NodeQuery,
+  parseAnswer,
+  parseQuery,
+  QUERY_KINDS,
+  type QueryAnswer,
+  type QueryKind,
+} from "./node-query.ts";
+export {
   BACKEND_ORDERS_PREFIX,
   CAN_EXPIRE_SUFFIX,
   CHANNEL_REPRESENTATIVES,
   eventsFileName,
+  fileNameOfQuery,
   HELLO_FLAGS,
   hasSafeDefaults,
   isReleaseTooOld,
@@ -316,8 +328,12 @@ export {
   newsFromPeer,
   OLDEST_PEER,
   parseEventsFile,
+  parseQueryFile,
+  QUERY_FILE,
+  queryFileOfReply,
   RETIRED_SYSCTL,
   ranksByClients,
+  replyOfQueryFile,
   runningTotalOf,
   SIGNAL_INCARNATION,
   survivesEarlyTakeover,
@@ -351,6 +367,7 @@ export {
   isAsideSettled,
   type MonitorTrial,
   parseDrillOrder,
+  type QueryReply,
   tellAside,
 } from "./request.ts";
 export {
@@ -387,6 +404,7 @@ export {
   type WatchTarget,
 } from "./service-evidence.ts";
 export { isAdvisory, withoutAdvice } from "./status/advisory.ts";
+export { BACKEND_MODE, type ServerBackends } from "./status/backend-answers.ts";
 export {
   type BackendGroupStatus,
   CLIENT_CONDITIONS,
@@ -467,15 +485,6 @@ export {
   planCauseFields,
   type RecordedPlanCause,
 } from "./status/plan-cause.ts";
-export {
-  type BackendsDepth,
-  backendsFile,
-  isRuntimeFile,
-  parseBackendsFile,
-  parseRuntimeEntriesFile,
-  RUNTIME_FILE,
-  runtimeEntriesFile,
-} from "./status/runtime-query.ts";
 export {
   describeServiceCause,
   describeSubject,

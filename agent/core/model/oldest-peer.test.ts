@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { newsForPeer, newsFromPeer } from "./oldest-peer.ts";
+import { fileNameOfQuery, newsForPeer, newsFromPeer, parseQueryFile } from "./oldest-peer.ts";
 import { type ClientFinding, type ServiceNews, stateOfFinding } from "./service-evidence.ts";
 
 const NOW = 50_000;
@@ -35,5 +35,26 @@ suite("the findings of counts between the hosts", () => {
     const ended = newsFromPeer({ changed: [], gone: ["answers web /shop/ 0"] }, known, NOW);
     assert.deepEqual(ended.findings, []);
     assert.equal(newsFromPeer({ changed: [], gone: [] }, known, NOW).findings, undefined);
+  });
+});
+
+suite("queries as the files of the last release", () => {
+  const rows = [
+    ["lb-cluster runtime", { kind: "runtime" }],
+    [
+      "lb-cluster runtime web /a b.map",
+      { kind: "runtimeEntries", resource: "web", item: "/a b.map" },
+    ],
+    ["lb-cluster runtime * backends tried", { kind: "backends", depth: "tried" }],
+  ] as const;
+  for (const [name, query] of rows) {
+    test(`"${name}" is a query in both directions`, () => {
+      assert.deepEqual([fileNameOfQuery(query), parseQueryFile(name)], [name, query]);
+    });
+  }
+
+  test("no other name is one", () => {
+    const names = ["/etc/passwd", "lb-cluster runtime * backends deep", "lb-cluster runtime * x"];
+    assert.deepEqual(names.map(parseQueryFile), [null, null, null]);
   });
 });

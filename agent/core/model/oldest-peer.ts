@@ -8,6 +8,8 @@
  * texts unfiltered (`takePart` in `ctl/report/collect-host.ts`).
  */
 import type { Instant } from "../../../base/index.ts";
+import { type NodeQuery, parseQuery } from "./node-query.ts";
+import type { QueryReply } from "./request.ts";
 import {
   type ClientReport,
   findingOfState,
@@ -16,6 +18,7 @@ import {
   stateOfFinding,
   subjectKey,
 } from "./service-evidence.ts";
+import type { ShownFile } from "./status/inspection.ts";
 
 /** The oldest release that can be the peer, and the oldest agent that `lbctl` talks to. */
 export const OLDEST_PEER = "0.9.0";
@@ -80,6 +83,38 @@ export const RETIRED_SYSCTL = ".promote_secondaries";
 
 /** A program whose version the doctor of 0.9.0 leaves out, and would report as a difference. */
 export const UNCOMPARED_PROGRAM = "nft";
+
+/** Begins the names of the files as which 0.10.0 sends and takes queries. */
+export const QUERY_FILE = "lb-cluster runtime";
+
+/** The file whose text is the answer of 0.10.0 to this query; null: it has no such answer. */
+export function fileNameOfQuery(query: NodeQuery): string | null {
+  if (query.kind === "runtimeEntries") return `${QUERY_FILE} ${query.resource} ${query.item}`;
+  if (query.kind === "backends") return `${QUERY_FILE} * backends ${query.depth}`;
+  return query.kind === "runtime" ? QUERY_FILE : null;
+}
+
+/** The query that 0.10.0 means by this name; null: it means a file. */
+export function parseQueryFile(name: string): NodeQuery | null {
+  if (name === QUERY_FILE) return { kind: "runtime" };
+  const [, resource, item] = /^lb-cluster runtime (\S+) (.+)$/.exec(name) ?? [];
+  if (resource === undefined || item === undefined) return null;
+  if (resource !== "*") return { kind: "runtimeEntries", resource, item };
+  const [kind, depth] = item.split(" ");
+  return kind === "backends" ? parseQuery(JSON.stringify({ kind, depth })) : null;
+}
+
+/** The reply to a query as such a file. */
+export function queryFileOfReply(name: string, reply: QueryReply): ShownFile {
+  if (reply.kind === "failed") return { name, text: "", problem: reply.text };
+  return { name, text: reply.answerJson, problem: "" };
+}
+
+/** The reply that such a file stands for. */
+export function replyOfQueryFile([file]: readonly ShownFile[]): QueryReply {
+  if (file?.text) return { kind: "answered", answerJson: file.text };
+  return { kind: "failed", text: file?.problem || "no answer" };
+}
 
 const EVENTS_FILE = /^lb-cluster events after (\d{1,16})$/;
 

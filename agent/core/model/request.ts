@@ -19,6 +19,7 @@ import {
 } from "./configuration/shape.ts";
 import type { FencingRequest } from "./fence-order.ts";
 import type { NodeName, Problem, ResourceId } from "./names.ts";
+import type { NodeQuery } from "./node-query.ts";
 import type { ShownFile } from "./status/inspection.ts";
 import type { ClusterStatus } from "./status/status.ts";
 import type { Decision, OperationRequest, SchedulerInput } from "./transition.ts";
@@ -29,6 +30,8 @@ export type ApiRequest =
   | { readonly kind: "getCib" }
   /** The texts of files that should be the same on both nodes, as `node` has them. */
   | { readonly kind: "readFiles"; readonly node: NodeName; readonly names: readonly string[] }
+  /** Answered by `node` itself, with a `QueryReply`. */
+  | { readonly kind: "query"; readonly node: NodeName; readonly query: NodeQuery }
   /** Check now what resources need on `node`; answered by `done` when the check has finished. */
   | { readonly kind: "inspectNow"; readonly node: NodeName }
   /** One step of a failover drill; answered by `done`, with a `DrillProgress` as note. */
@@ -131,6 +134,8 @@ export type ApiReply =
     }
   | { readonly kind: "done"; readonly notes: readonly string[] }
   | { readonly kind: "files"; readonly files: readonly ShownFile[] }
+  /** The answer to a query. The core passes it on unread, and the asker uses `parseAnswer`. */
+  | { readonly kind: "answered"; readonly answerJson: string }
   | { readonly kind: "aside"; readonly progress: AsideProgress }
   /** A mistake of the person: nothing was changed. */
   | { readonly kind: "refused"; readonly problems: readonly Problem[] }
@@ -138,6 +143,9 @@ export type ApiReply =
    * The cluster could not do it: no DC yet, disk full, the peer was lost meanwhile. One clear line.
    */
   | { readonly kind: "failed"; readonly text: string };
+
+/** The reply to a query. */
+export type QueryReply = Extract<ApiReply, { readonly kind: "answered" | "failed" }>;
 
 // Orders by which a host steps aside: for a while the addresses prefer the other one.
 

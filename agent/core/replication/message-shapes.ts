@@ -19,6 +19,7 @@ import {
   type Kind,
   kind,
   list,
+  NODE_QUERY,
   NUMBER,
   nullable,
   type OperationRequest,
@@ -132,6 +133,7 @@ const ASKER = { by: TEXT, asked: optional(object(ASKED)) };
 /** The requests that a node passes on. It answers the others by itself. */
 const REQUEST: Shape<ApiRequest> = oneOf(
   kind("readFiles", { node: TEXT, names: TEXTS }),
+  kind("query", { node: TEXT, query: NODE_QUERY }),
   kind("inspectNow", { node: TEXT }),
   kind("drill", { node: TEXT, order: DRILL_ORDER }),
   kind("fencing", { ...ASKER, node: TEXT, what: choice(["reboot", "off", "confirm", "forget"]) }),
@@ -155,6 +157,7 @@ const REPLY: Shape<ApiReply> = oneOf(
   kind("applied", { cibVersion: TEXT, notes: TEXTS, savedOn: TEXTS, decisions: list(DECISION) }),
   kind("done", { notes: TEXTS }),
   kind("files", { files: list(object({ name: TEXT, text: TEXT, problem: TEXT })) }),
+  kind("answered", { answerJson: TEXT }),
   kind("refused", { problems: list(PROBLEM) }),
   kind("failed", { text: TEXT }),
 );
@@ -197,6 +200,7 @@ const HELLO = kind("hello", {
   holdings: list(HOLDING),
   hasSafeDefaults: TRUE_OR_ABSENT,
   survivesEarlyTakeover: TRUE_OR_ABSENT,
+  queries: optional(TEXTS),
   drainReport: DRAIN_REPORT,
   ancestors: TEXTS,
   isUnheard: FLAG,

@@ -58,6 +58,8 @@ export interface Hello {
   readonly hasSafeDefaults?: true;
   /** The sender drains after an early takeover, and gives way in time for one. */
   readonly survivesEarlyTakeover?: true;
+  /** The kinds of `NodeQuery` that the sender answers. */
+  readonly queries?: readonly string[];
   readonly drainReport: DrainReport;
   /** Digests of the ancestors of `stamp`. */
   readonly ancestors: readonly string[];

@@ -17,15 +17,18 @@ import {
   type Cib,
   eventNumber,
   isForResourceAgents,
+  isQueryForReaders,
+  type NodeQuery,
   type OperationRequest,
   type OptionalPart,
   type Primitive,
   type Problem,
-  parseBackendsFile,
   parseDrillOrder,
+  parseQuery,
+  parseQueryFile,
   parseReportPart,
-  parseRuntimeEntriesFile,
   renderProblem,
+  replyOfQueryFile,
 } from "../../core/model/index.ts";
 import {
   API_PROTOCOL,
@@ -90,6 +93,7 @@ export function apiHandlers(
     apply: checked(apply),
     runCommand: checked(runCommand),
     readFiles: checked(readFiles),
+    query: checked(query),
     inspectNow: checked(inspectNow),
     drill: checked(drill),
     stepAside: checked(stepAside),
@@ -296,6 +300,16 @@ async function readFiles(message: ApiMessage, parts: ApiServerParts): Promise<An
   return reply.kind === "files" ? answerWith({ files: reply.files }) : unexpected(reply);
 }
 
+async function query(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {
+  const asked = parseQuery(textOf(message["queryJson"]));
+  if (asked === null) return failedWith("a query that this release does not know");
+  const given = await parts.handle({ kind: "query", node: textOf(message["node"]), query: asked });
+  const reply = given.kind === "files" ? replyOfQueryFile(given.files) : given;
+  return reply.kind === "answered"
+    ? answerWith({ answerJson: reply.answerJson })
+    : unexpected(reply);
+}
+
 async function inspectNow(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {
   const reply = await parts.handle({ kind: "inspectNow", node: textOf(message["node"]) });
   return reply.kind === "done" ? answerWith({}) : unexpected(reply);
@@ -436,10 +450,10 @@ export const ACCESS_BY_CALL: Readonly<Record<string, Access>> = {
   ReadFiles: ({ names }) =>
     asList(names)
       .map(String)
-      .filter((name) => parseBackendsFile(name) === null)
-      .some((name) => parseReportPart(name) ?? parseRuntimeEntriesFile(name))
+      .some((name) => parseReportPart(name) !== null || isClosed(parseQueryFile(name)))
       ? "change"
       : "read",
+  Query: ({ queryJson }) => (isClosed(parseQuery(textOf(queryJson))) ? "change" : "read"),
   // Runs the agents' own checks of what is configured, as the cluster does every half minute.
   InspectNow: "read",
   Drill: "change",
@@ -450,6 +464,10 @@ export const ACCESS_BY_CALL: Readonly<Record<string, Access>> = {
   ListEvents: "read",
   TestAlerts: "change",
 };
+
+function isClosed(asked: NodeQuery | null): boolean {
+  return asked !== null && !isQueryForReaders(asked);
+}
 
 /** A dry run of any other change makes agents run, as root, whatever its parameters name. */
 function asksNoResourceAgent(message: unknown): boolean {

@@ -43,6 +43,14 @@ suite("calls for readers", () => {
     ],
     ["a plan of an unknown change", "Apply", { isDryRun: true, changes: [{}] }, false],
     ["a configuration file", "ReadFiles", { names: ["/etc/httpd/httpd.conf", DOCTOR_FILE] }, true],
+    ["the list of backends", "Query", { queryJson: '{"kind":"backends","depth":"read"}' }, true],
+    [
+      "the entries of a map",
+      "Query",
+      { queryJson: '{"kind":"runtimeEntries","resource":"web","item":"/a.map"}' },
+      false,
+    ],
+    ["those entries as a file", "ReadFiles", { names: ["lb-cluster runtime web /a.map"] }, false],
     [
       "a part of a report",
       "ReadFiles",

@@ -35,9 +35,12 @@ import { withNamedFile } from "../../../site/index.ts";
 import {
   type ComparedFact,
   DOCTOR_FILE,
-  isRuntimeFile,
+  type NodeQuery,
   parseEventsFile,
+  parseQueryFile,
   parseReportPart,
+  type QueryReply,
+  queryFileOfReply,
   type ResourceInspection,
   type ShownFile,
 } from "../../core/model/index.ts";
@@ -312,10 +315,11 @@ export function openFileReader(
   onRead: (askId: number, files: readonly ShownFile[]) => void,
   readReport: ReadReportPart,
   tellEvents: (name: string, after: number) => Promise<ShownFile>,
-  readRuntime: (name: string) => Promise<ShownFile>,
+  answerQuery: (query: NodeQuery) => Promise<QueryReply>,
 ): FileReader {
-  const read = (name: string): Promise<ShownFile> => {
-    if (isRuntimeFile(name)) return readRuntime(name);
+  const read = async (name: string): Promise<ShownFile> => {
+    const query = parseQueryFile(name);
+    if (query !== null) return queryFileOfReply(name, await answerQuery(query));
     const part = parseReportPart(name);
     if (part !== null || name === DOCTOR_FILE) return readReport(name, part);
     const after = parseEventsFile(name);

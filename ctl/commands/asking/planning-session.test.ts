@@ -47,6 +47,7 @@ class FakeAgent {
         return [];
       },
       readFiles: unused,
+      query: unused,
       drill: unused,
       stepAside: unused,
       testAlerts: unused,

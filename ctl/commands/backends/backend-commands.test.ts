@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { Command } from "../../../agent/core/model/index.ts";
-import type { BackendMode, ListedBackend, ServerBackends } from "../../../base/index.ts";
+import type { Command, ServerBackends } from "../../../agent/core/model/index.ts";
+import type { BackendMode, ListedBackend } from "../../../base/index.ts";
 import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
 import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 
@@ -9,7 +9,7 @@ interface Given {
   readonly server?: string;
   /** What differs from a backend that is enabled and up, by its name. */
   readonly members?: Readonly<Record<string, Partial<ListedBackend>>>;
-  readonly peer?: "old" | "offline";
+  readonly peer?: "garbled" | "offline";
   readonly answer?: boolean;
 }
 
@@ -51,13 +51,8 @@ async function run(line: string, { server = "httpd", members = {}, peer, answer 
   }));
   const agent = {
     getStatus: async () => ({ ...EXAMPLE_STATUS, nodes }),
-    readFiles: async (node: string) => [
-      {
-        name: "",
-        problem: "",
-        text: JSON.stringify(node === PEER && peer === "old" ? null : [list()]),
-      },
-    ],
+    query: async (node: string) =>
+      JSON.stringify(node === PEER && peer === "garbled" ? [{ groups: 1 }] : [list()]),
     runCommand: async (command: Command) => {
       if (command.kind !== "orderBackends") return assert.fail(command.kind);
       for (const name of command.names) orders[name] = command.mode;
@@ -116,18 +111,6 @@ suite("lbctl backend", () => {
     ["leaves alone what the files disable", "disable app1", fixed, ["api/app1:81"]],
     ["shows the lines that httpd lacks", "drain app1:80 --plan", lines, []],
     ["says what to edit for nginx", "drain app1:80", nginx, /add "down" to its server line/],
-    [
-      "refuses for httpd beside the oldest peer",
-      "drain app1",
-      { peer: "old" },
-      /Upgrade lb-cluster there/,
-    ],
-    [
-      "orders HAProxy beside the oldest peer",
-      "drain app3",
-      { peer: "old", server: "haproxy" },
-      ["api/app3:81"],
-    ],
     ["orders while the peer is offline", "drain app3", { peer: "offline" }, ["api/app3:81"]],
     ["refuses a bad option before any order", "drain app3 --wait=soon", {}, /'soon'/],
   ];
@@ -148,6 +131,11 @@ suite("lbctl backend", () => {
       members: { "api/app3:81": { open: 2 } },
     });
     assert.deepEqual([exitCode, /still has 2 open/.test(err)], [1, true]);
+  });
+
+  test("an answer of the peer in another form is reported, and not used", async () => {
+    const { out, exitCode } = await run("list", { peer: "garbled" });
+    assert.deepEqual([exitCode, /enabled, up +unknown.*unknown form/s.test(out)], [0, true]);
   });
 
   test("the list has each backend with its state on both hosts", async () => {

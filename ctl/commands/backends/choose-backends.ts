@@ -1,11 +1,7 @@
 /** Finds the backends that an operator means, and the groups that an order would empty. */
 import { suggestNames } from "../../../agent/core/configuration/index.ts";
-import {
-  type BackendMode,
-  type ListedBackend,
-  type ServerBackends,
-  visibleLine,
-} from "../../../base/index.ts";
+import type { ServerBackends } from "../../../agent/core/model/index.ts";
+import { type BackendMode, type ListedBackend, visibleLine } from "../../../base/index.ts";
 import { refused } from "../../ctl-error.ts";
 import { NGINX_ADVICE } from "../../render/render-backends.ts";
 import type { ServerGroup } from "./read-backends.ts";

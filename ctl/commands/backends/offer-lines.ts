@@ -1,6 +1,7 @@
 /** Shows the lines that let httpd take orders, and deploys them if the operator agrees. */
 import { rmSync, writeFileSync } from "node:fs";
-import { asObject, codeOf, parseJson, type ServerBackends } from "../../../base/index.ts";
+import type { ServerBackends } from "../../../agent/core/model/index.ts";
+import { asObject, codeOf, parseJson } from "../../../base/index.ts";
 import { CtlError, EXIT, refused, unreachable } from "../../ctl-error.ts";
 import type { Terminal } from "../../session.ts";
 import { type Call, isRoot } from "../call.ts";

@@ -32,8 +32,6 @@ export async function readBoth(call: Call, depth: BackendsDepth): Promise<Hosts>
       const status = await agent.getStatus();
       const hosts = await readHosts(agent, status, depth);
       const own = hosts.find(({ node }) => node === status.localNode);
-      if (own?.answer === "old")
-        throw failed("lb-agent on this host is older than lbctl. Restart it.");
       if (own?.answer === "failed") throw failed(visibleLine(`${own.node}: ${own.problem}`));
       const hasServer = status.resources.some(
         ({ agent: name }) => name.startsWith("ocf:") && findBuiltInServer(name) !== null,
@@ -57,17 +55,6 @@ export async function orderBackends(
   const hosts = await readBoth(call, mode === "ready" ? "read" : "tried");
   const groups = listGroups(hosts);
   const chosen = chooseBackends(groups, words, mode);
-  const old = hosts.find(({ answer }) => answer === "old");
-  // The oldest peer follows orders for HAProxy alone. An order that ends one harms nothing.
-  if (
-    old !== undefined &&
-    mode !== "ready" &&
-    chosen.some(({ server }) => server.server === "httpd")
-  ) {
-    throw refused(
-      `${old.node} cannot take orders for the backends of httpd. Upgrade lb-cluster there first.`,
-    );
-  }
   await askForLast(call, listEmptied(groups, chosen, mode));
   const lacking = chosen.filter(({ control }) => control === "lines" && mode !== "ready");
   for (const server of new Set(lacking.map((one) => one.server))) await offerLines(call, server);
@@ -88,15 +75,8 @@ export async function orderBackends(
     waitMs === null || mode === "ready"
       ? held
       : await poll(call, waitMs, (now) => explainOpen(now, chosen));
-  for (const { node, answer } of last.filter(
-    (one) => one.answer === "offline" || one.answer === "old",
-  )) {
-    const why =
-      answer === "old"
-        ? "cannot confirm the order before its upgrade"
-        : "is offline, and gets the order when it returns";
-    call.terminal.err(`Warning: ${node} ${why}`);
-  }
+  for (const { node } of last.filter(({ answer }) => answer === "offline"))
+    call.terminal.err(`Warning: ${node} is offline, and gets the order when it returns`);
   call.show(pick(last, chosen), (list) => renderResult(list, chosen, mode));
 }
 

@@ -1,16 +1,16 @@
 /** Asks both hosts for their backends, and joins the two lists. */
-import {
-  type BackendsDepth,
-  backendsFile,
-  type ClusterStatus,
+import type {
+  BackendsDepth,
+  ClusterStatus,
+  ServerBackends,
 } from "../../../agent/core/model/index.ts";
 import {
   type BackendMode,
   groupBy,
   isAddressName,
   type ListedBackend,
-  type ServerBackends,
 } from "../../../base/index.ts";
+import { askNode } from "../../agent-client/ask-node.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, orError } from "../../ctl-error.ts";
 import type { BackendList, BackendOnHost, ShownBackend } from "../../render/render-backends.ts";
@@ -18,17 +18,17 @@ import type { BackendList, BackendOnHost, ShownBackend } from "../../render/rend
 /** The words of `lbctl` for the modes. */
 export const STATES = { ready: "enabled", drain: "draining", maint: "disabled" } as const;
 
-/** The answer of one host. `old`: its release cannot list backends. */
+/** The answer of one host. */
 export interface HostBackends {
   readonly node: string;
   readonly isActive: boolean;
-  readonly answer: "listed" | "offline" | "old" | "failed";
+  readonly answer: "listed" | "offline" | "failed";
   readonly problem: string;
   readonly servers: readonly ServerBackends[];
 }
 
 export function readHosts(
-  agent: Pick<AgentClient, "readFiles">,
+  agent: Pick<AgentClient, "query">,
   { nodes, resources }: Pick<ClusterStatus, "nodes" | "resources">,
   depth: BackendsDepth,
 ): Promise<readonly HostBackends[]> {
@@ -36,13 +36,9 @@ export function readHosts(
   const ask = async (node: string, isOnline: boolean): Promise<HostBackends> => {
     const host = { node, isActive: holders.includes(node), problem: "", servers: [] };
     if (!isOnline) return { ...host, answer: "offline", problem: "it is offline" };
-    const files = await orError(agent.readFiles(node, [backendsFile(depth)]));
-    const { text = "", problem = "no answer" } =
-      files instanceof CtlError ? { problem: files.message } : (files[0] ?? {});
-    if (text === "") return { ...host, answer: "failed", problem };
-    const servers: readonly ServerBackends[] | null = JSON.parse(text);
-    if (servers !== null) return { ...host, answer: "listed", servers };
-    return { ...host, answer: "old", problem: "it cannot list its backends before its upgrade" };
+    const servers = await orError(askNode(agent, node, { kind: "backends", depth }));
+    if (servers instanceof CtlError) return { ...host, answer: "failed", problem: servers.message };
+    return { ...host, answer: "listed", servers };
   };
   return Promise.all(nodes.map(({ name, isOnline }) => ask(name, isOnline)));
 }

@@ -10,13 +10,13 @@ import {
   fitsDriftEntry,
   readProperty,
   renderResourceAgentName,
-  runtimeEntriesFile,
   splitDriftEntries,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import { type RuntimeEntry, visibleLine } from "../../../base/index.ts";
+import { askNode } from "../../agent-client/ask-node.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
-import { failed, orError, refused, unreachable } from "../../ctl-error.ts";
+import { CtlError, failed, orError, refused, unreachable } from "../../ctl-error.ts";
 import { optionalWord } from "../../parse/parse-values.ts";
 import { expectResources, resourcesOf } from "../../unknown-name.ts";
 import { type Call, isRoot } from "../call.ts";
@@ -56,9 +56,10 @@ async function pull(call: Call, agent: AgentClient, id: string): Promise<void> {
   const copies = [];
   for (const one of chosen) {
     const label = visibleLine(labelOfRuntime(one));
-    const [file] = await agent.readFiles(peer, [runtimeEntriesFile(resource, one.name)]);
-    const entries: readonly RuntimeEntry[] | null = JSON.parse(file?.text || "null");
-    if (entries === null) throw failed(`${label} on ${peer}: ${file?.problem || "cannot be read"}`);
+    const query = { kind: "runtimeEntries", resource, item: one.name } as const;
+    const entries = await orError(askNode(agent, peer, query));
+    if (entries instanceof CtlError) throw failed(`${label} on ${peer}: ${entries.message}`);
+    if (entries === null) throw failed(`${label} on ${peer}: cannot be read`);
     copies.push({ name: one.name, label, entries });
   }
   for (const { name, label, entries } of copies) {

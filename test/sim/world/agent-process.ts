@@ -439,6 +439,7 @@ export class AgentProcess {
       deepLooks: { look: (lookId, order) => this.#lookDeep(lookId, order) },
       // Hosts of the simulation have no files that could be shown.
       files: { read: () => {} },
+      queries: { answer: () => {} },
       inspector: { inspectNow: (askId) => this.#inspect(askId) },
       monitorTrials: {
         tryOnce: (askId) => {

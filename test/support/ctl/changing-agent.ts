@@ -33,6 +33,7 @@ export function changingAgent(): ChangingAgent {
     },
     runCommand: refuse,
     readFiles: refuse,
+    query: refuse,
     drill: refuse,
     inspectNow: refuse,
     fence: refuse,

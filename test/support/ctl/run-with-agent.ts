@@ -22,6 +22,7 @@ export const NOBODY: AgentClient = {
   apply: async () => ({ cibVersion: "0.1.0", notes: [], savedOn: [], decisions: [], input: null }),
   runCommand: async () => [],
   readFiles: async () => [],
+  query: async () => "[]",
   drill: async () => "over",
   inspectNow: async () => {},
   fence: async () => [],

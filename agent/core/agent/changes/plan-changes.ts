@@ -15,6 +15,7 @@ import type {
   SchedulerInput,
   Transition,
 } from "../../model/index.ts";
+import { fileNameOfQuery } from "../../model/index.ts";
 import { listCloned, planOnce } from "../../scheduler/index.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
 import { explainPeerTooOld, hasPeer } from "../queries/ring-members.ts";
@@ -196,6 +197,7 @@ const FORWARDED_MAX = 256;
 const OF_NODE = {
   drill: "drill",
   inspectNow: "check",
+  query: "query",
   readFiles: "files",
   tryMonitor: "check",
 } as const;
@@ -219,13 +221,27 @@ export function forward(
     const text = `${FORWARDED_MAX} requests are already waiting for ${state.dc}; try again`;
     return answer(state, asker, { kind: "failed", text }, now);
   }
+  const request = requestForPeer(state, asked.request);
+  if (request === null) {
+    const text = `${state.identity.peer.name} cannot answer this before its upgrade`;
+    return answer(state, asker, { kind: "failed", text }, now);
+  }
   const endsAt = now + FORWARDED_MAX_MS;
   const forwarded = [...state.forwarded, { requestId: asked.requestId, endsAt }];
   return send(
     { ...state, forwarded },
-    { kind: "forward", requestId: asked.requestId, request: asked.request },
+    { kind: "forward", requestId: asked.requestId, request },
     now,
   );
+}
+
+/** The request in a form that the peer knows; null: there is none. */
+function requestForPeer({ meeting }: AgentState, request: ApiRequest): ApiRequest | null {
+  if (request.kind !== "query" || meeting.peerHello?.queries?.includes(request.query.kind)) {
+    return request;
+  }
+  const name = fileNameOfQuery(request.query);
+  return name === null ? null : { kind: "readFiles", node: request.node, names: [name] };
 }
 
 export function acceptForwardReply(

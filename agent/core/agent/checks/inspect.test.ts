@@ -404,6 +404,21 @@ suite("texts of files", () => {
     assert.equal(step.state.forwarded.length, 1);
   });
 
+  for (const [queries, form] of [
+    [["backends"], /"kind":"query".*"depth":"read"/],
+    [[], /"kind":"readFiles".*"lb-cluster runtime \* backends read"/],
+  ] as const) {
+    test(`a peer that answers ${queries.length} kinds gets a query in a form that it knows`, () => {
+      const state = { ...member(), dc: "ip1" };
+      const meeting = { ...state.meeting, peerHello: { ...EXAMPLE_HELLO, queries } };
+      const query = { kind: "backends", depth: "read" } as const;
+      const request = { kind: "query", node: "ip2", query } as const;
+      const { effects } = acceptRequest({ ...state, meeting }, { requestId: 7, request }, NOW);
+      const [sent] = effects.filter((effect) => effect.kind === "sendPacket");
+      assert.match(new TextDecoder().decode(sent?.packet.bytes), form);
+    });
+  }
+
   test("a query of a former ring is not answered in the next one", () => {
     const { state } = inspected(member(), inspection([]));
     const request = { kind: "readFiles", node: "ip1", names: ["/etc/web.conf"] } as const;

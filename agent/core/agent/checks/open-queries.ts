@@ -4,8 +4,9 @@ import type { Instant } from "../../../../base/index.ts";
 import {
   type ApiReply,
   DOCTOR_FILE,
-  isRuntimeFile,
+  type NodeQuery,
   parseEventsFile,
+  parseQueryFile,
   parseReportPart,
 } from "../../model/index.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -14,7 +15,7 @@ import { answer } from "../updates/answer.ts";
 import { dropEvent, perform, takeId } from "../updates/effects.ts";
 import { withInspections } from "./inspect.ts";
 
-/** Most requests for files that may wait for the disk. */
+/** Most queries and requests for files that may wait for the shell. */
 const QUERIES_MAX = 16;
 
 /**
@@ -32,7 +33,7 @@ export function askForFiles(
   const known = new Set(facts.filter(({ kind }) => kind === "file").map(({ name }) => name));
   const isOfNode = (name: string): boolean =>
     name === DOCTOR_FILE ||
-    isRuntimeFile(name) ||
+    parseQueryFile(name) !== null ||
     parseReportPart(name) !== null ||
     parseEventsFile(name) !== null;
   const wanted = names.filter((name) => known.has(name) || isOfNode(name));
@@ -46,6 +47,21 @@ export function askForFiles(
   }
   const { askId, asked } = openQuery(state, asker);
   return perform(asked, { kind: "readFiles", askId, names: wanted });
+}
+
+/** Passes a query to the shell. */
+export function beginQuery(
+  state: AgentState,
+  asker: Asker,
+  query: NodeQuery,
+  now: Instant,
+): AgentStep {
+  if (state.inspections.queries.size >= QUERIES_MAX) {
+    const text = `${QUERIES_MAX} queries are already waiting; try again`;
+    return answer(state, asker, { kind: "failed", text }, now);
+  }
+  const { askId, asked } = openQuery(state, asker);
+  return perform(asked, { kind: "answerQuery", askId, query });
 }
 
 /**

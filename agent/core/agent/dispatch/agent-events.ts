@@ -184,6 +184,8 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
       return switchOff(state, event, now);
     case "filesRead":
       return closeQuery(state, event.askId, { kind: "files", files: event.files }, now);
+    case "queryAnswered":
+      return closeQuery(state, event.askId, event.reply, now);
     case "monitorTried":
       return endTrial(state, event, now);
     case "fenceEnded":

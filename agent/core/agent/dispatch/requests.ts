@@ -21,7 +21,7 @@ import { enqueueCommit } from "../changes/commit.ts";
 import { forward, isOfNode, planChanges } from "../changes/plan-changes.ts";
 import { beginReload } from "../changes/reload.ts";
 import { beginCheck } from "../checks/check-now.ts";
-import { askForFiles } from "../checks/open-queries.ts";
+import { askForFiles, beginQuery } from "../checks/open-queries.ts";
 import { answerStatus } from "../checks/optional-parts.ts";
 import { beginFileChange, refuseClusterFile } from "../checks/replace-cluster-file.ts";
 import { beginTrial } from "../checks/try-monitor.ts";
@@ -123,6 +123,7 @@ export function serve(
   if (request.kind === "readFiles") {
     return askForFiles(state, asker, request.names, now);
   }
+  if (request.kind === "query") return beginQuery(state, asker, request.query, now);
   if (request.kind === "tryMonitor") {
     return beginTrial(state, asker, request.order, now);
   }

@@ -1,17 +1,18 @@
-/** Answers `lbctl` and the peer with the runtime state of this node's servers. */
-import { findBuiltInServer, messageOf, type ServerBackends } from "../../base/index.ts";
+/** Answers the queries of `lbctl` and of the peer. */
+import { findBuiltInServer, messageOf } from "../../base/index.ts";
 import type { ResourceAgent } from "../../resource-agents/contract.ts";
 import { listAllRuntime } from "../../resource-agents/reload-losses.ts";
 import { type AgentState, listRuntimeChanges, restingResources } from "../core/agent/index.ts";
 import {
-  type BackendsDepth,
-  parseBackendsFile,
-  parseRuntimeEntriesFile,
+  type NodeQuery,
+  type QueryAnswer,
+  type QueryKind,
+  type QueryReply,
   renderResourceAgentName,
-  type ShownFile,
   withoutNumber,
 } from "../core/model/index.ts";
 import { type ActionPorts, queryContext } from "../shell/executor/index.ts";
+import type { BackendKeeper } from "./backend-keeper.ts";
 
 /** `node standby` waits for the answer, and a server that hangs must not hold it up. */
 const QUERY_MAX_MS = 2000;
@@ -23,40 +24,55 @@ const RECHECK_MS = 10_000;
 interface QueryPorts extends ActionPorts {
   readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
   readonly state: () => AgentState | undefined;
-  readonly listBackends: (depth: BackendsDepth) => Promise<readonly ServerBackends[]>;
+  readonly backends: () => BackendKeeper | null;
 }
 
-/** Answers a query of `runtime-query.ts`. Never rejects. */
-export async function answerRuntimeQuery(ports: QueryPorts, name: string): Promise<ShownFile> {
+const ANSWERERS: {
+  readonly [Kind in QueryKind]: (
+    ports: QueryPorts,
+    query: NodeQuery<Kind>,
+  ) => Promise<QueryAnswer<Kind>>;
+} = {
+  runtime: async (ports) => {
+    const servers = [];
+    for (const { resource, agent, context } of await listServers(ports))
+      servers.push({ resource, items: await listAllRuntime(agent, context) });
+    return servers;
+  },
+  runtimeEntries: async (ports, { resource, item }) => {
+    const server = (await listServers(ports)).find((one) => one.resource === resource);
+    return (await server?.agent.runtime?.readEntries?.(server.context, item)) ?? null;
+  },
+  backends: async (ports, query) => ports.backends()?.list(query) ?? [],
+};
+
+/** Answers a query. Never rejects. */
+export async function answerQuery(ports: QueryPorts, query: NodeQuery): Promise<QueryReply> {
   try {
-    const depth = parseBackendsFile(name);
-    const found =
-      depth === null ? read(ports, parseRuntimeEntriesFile(name)) : ports.listBackends(depth);
-    const text = JSON.stringify(await found);
-    const bytes = Buffer.byteLength(JSON.stringify(text));
-    if (bytes <= ANSWER_MAX_BYTES) return { name, text, problem: "" };
-    return { name, text: "", problem: `${bytes} bytes, expected at most ${ANSWER_MAX_BYTES}` };
+    const answerJson = JSON.stringify(await findAnswer(ports, query.kind, query));
+    const bytes = Buffer.byteLength(JSON.stringify(answerJson));
+    if (bytes <= ANSWER_MAX_BYTES) return { kind: "answered", answerJson };
+    return { kind: "failed", text: `${bytes} bytes, expected at most ${ANSWER_MAX_BYTES}` };
   } catch (error) {
-    return { name, text: "", problem: messageOf(error) };
+    return { kind: "failed", text: messageOf(error) };
   }
 }
 
-async function read(ports: QueryPorts, wanted: ReturnType<typeof parseRuntimeEntriesFile>) {
+function findAnswer<Kind extends QueryKind>(ports: QueryPorts, kind: Kind, query: NodeQuery<Kind>) {
+  return ANSWERERS[kind](ports, query);
+}
+
+async function listServers(ports: QueryPorts) {
   const state = ports.state();
   const orders = (state && restingResources(state, Date.now(), "others")) ?? [];
   const signal = AbortSignal.timeout(QUERY_MAX_MS);
   const servers = [];
   for (const order of orders.filter(({ agent }) => findBuiltInServer(agent.type) !== null)) {
-    const resource = withoutNumber(order.resource);
     const agent = await ports.findResourceAgent(renderResourceAgentName(order.agent));
-    if (agent === null) continue;
     const context = queryContext(order, ports, signal);
-    if (wanted === null) servers.push({ resource, items: await listAllRuntime(agent, context) });
-    else if (wanted.resource === resource) {
-      return (await agent.runtime?.readEntries?.(context, wanted.item)) ?? null;
-    }
+    if (agent !== null) servers.push({ resource: withoutNumber(order.resource), agent, context });
   }
-  return wanted === null ? servers : null;
+  return servers;
 }
 
 /**
