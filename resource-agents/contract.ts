@@ -222,6 +222,8 @@ export interface ResourceAgentContext {
   readonly usesUnit?: boolean;
   /** True: a stop of that unit may be queued, which `systemctl reload` would cancel or wait for. */
   readonly reloadsBySignal?: boolean;
+  /** Awaited right before a server is told to reload. */
+  readonly beforeReload?: () => Promise<void>;
   /** True when a stop or another change of this resource waits for this action. Absent: no. */
   readonly isChangeWaiting?: () => boolean;
   /** True while the other node is heard, and known to be without this resource. Absent: no. */

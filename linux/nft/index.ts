@@ -19,6 +19,7 @@ export { HOLD_RULE_LASTS_MS, HOLD_TABLE, renderHold } from "./hold-rules.ts";
 export { noticeReaderCommand, parseHeard } from "./notice-rules.ts";
 export { PORT_USE_TABLE, renderPortUse } from "./port-use-rules.ts";
 export { probeTable, readProbeCount, renderProbeGate } from "./probe-port-rules.ts";
+export { RELOAD_TABLE, renderReloadPause } from "./reload-rules.ts";
 export {
   listNft,
   loadBestVariant,

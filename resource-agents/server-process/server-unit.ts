@@ -101,6 +101,7 @@ export async function askToReload(
   parent: ServerProcess,
   signal: NodeJS.Signals,
 ): Promise<string | null> {
+  await context.beforeReload?.();
   const unit = context.reloadsBySignal ? null : findRunningUnit(parent);
   if (unit !== null) {
     const job = context.run("systemctl", ["reload", "--", unit]);
