@@ -23,7 +23,10 @@ export {
 } from "./agent-traits.ts";
 export { assert, assertNever, InvariantError } from "./assert.ts";
 export type {
+  BackendCheck,
   BackendMode,
+  ConnectedProcess,
+  DirectRoute,
   ListedBackend,
   ListedGroups,
 } from "./backend-listing.ts";

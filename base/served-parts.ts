@@ -56,6 +56,8 @@ export interface ServedGroup {
   readonly speaks?: "tcp" | "udp";
   /** True for an application on the same host. The `host` of a unix socket is its path. */
   readonly isLocal?: boolean;
+  /** True if the server looks its names up by itself, so this host need not know them. */
+  readonly hasOwnResolver?: boolean;
   /** See `ServedSource.address`. Absent: the kernel chooses it. */
   readonly source?: string;
 }

@@ -1,10 +1,25 @@
 /** `backend-orders.json`: the backends that an operator has put into maintenance. */
-import { BACKEND_MODE, COUNT, list, mapOf, object, TEXT } from "../agent/core/model/index.ts";
+import {
+  BACKEND_MODE,
+  COUNT,
+  list,
+  mapOf,
+  object,
+  optional,
+  TEXT,
+} from "../agent/core/model/index.ts";
 import { openChecked } from "./opened.ts";
 
 /** A list of `BackendOrder`. */
 export const BACKEND_ORDERS = list(
-  object({ resource: TEXT, name: TEXT, mode: BACKEND_MODE, count: COUNT, node: TEXT }),
+  object({
+    resource: TEXT,
+    name: TEXT,
+    mode: BACKEND_MODE,
+    count: COUNT,
+    node: TEXT,
+    reason: optional(TEXT),
+  }),
 );
 
 const BACKENDS = object({

@@ -8,6 +8,8 @@ export interface BackendStates {
   readonly loadsModes: boolean;
   /** True: the configuration that it has loaded is not known, and may have set these modes. */
   readonly mayBeConfigured?: boolean;
+  /** True: `modes` has every backend of this worker in every reading. */
+  readonly hasAll?: boolean;
   /**
    * By the names that the server has for them. Where it has several copies of a backend, a blank
    * and a word that tells them apart follow the name.

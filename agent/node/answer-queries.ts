@@ -44,6 +44,7 @@ const ANSWERERS: {
     return (await server?.agent.runtime?.readEntries?.(server.context, item)) ?? null;
   },
   backends: async (ports, query) => ports.backends()?.list(query) ?? [],
+  backendChecks: async (ports, query) => ports.backends()?.check(query) ?? [],
 };
 
 /** Answers a query. Never rejects. */

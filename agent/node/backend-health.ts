@@ -49,7 +49,8 @@ export class BackendHealth {
     const own = listed?.groups ?? [];
     const names = new Set(own.map(({ name }) => name));
     const others = this.#listServed()
-      .filter(({ name }) => !names.has(name))
+      // The targets of a map of nginx are routes to backends, and no group of their own.
+      .filter(({ name }) => !names.has(name) && !name.startsWith("$"))
       .map(({ name, members }) => ({
         name,
         members: members.map(({ host, port }): ListedBackend => {
@@ -64,7 +65,7 @@ export class BackendHealth {
       paths: [...new Set(pagesOf.get(name)?.map(({ path }) => path))],
       members: members.map((member) => {
         const one = { ...member, address: member.port === 0 ? member.host : showBackend(member) };
-        const failures = this.#tried.get(one.address)?.failures ?? null;
+        const failures = this.#tried.get(keyOf(one))?.failures ?? null;
         if (one.health !== undefined || failures === null) return one;
         if (failures === 0) return { ...one, health: "up" };
         return failures < failuresLeast ? one : { ...one, health: "down" };
@@ -124,8 +125,8 @@ export class BackendHealth {
     return [...(this.#served?.groups ?? []), ...(this.#served?.loopbackGroups ?? [])];
   }
 
-  #find({ host, port }: ListedBackend): Tried {
-    const name = showBackend({ host, port });
+  #find(backend: ListedBackend): Tried {
+    const [name, host, { port }] = [keyOf(backend), backend.ip ?? backend.host, backend];
     const tried = this.#tried.get(name) ?? {
       sample: new BackendSample({ name, members: [{ host, port }] }),
       atMs: -GOOD_FOR_MS,
@@ -134,4 +135,9 @@ export class BackendHealth {
     this.#tried.set(name, tried);
     return tried;
   }
+}
+
+/** A name that the server has resolved may be unknown here, or stand for several backends. */
+function keyOf({ host, ip = host, port }: ListedBackend): string {
+  return showBackend({ host: ip, port });
 }

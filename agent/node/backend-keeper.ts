@@ -1,14 +1,15 @@
 /** Runs `stepBackends` of the core on real servers, stores its orders, and lists the backends. */
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import {
-  type BackendMode,
-  findBuiltInServer,
-  isSameContent,
-  messageOf,
-  parseJson,
-} from "../../base/index.ts";
+import { findBuiltInServer, isSameContent, messageOf, parseJson } from "../../base/index.ts";
 import { readText } from "../../linux/host-checks/index.ts";
+import {
+  loadTable,
+  nftOf,
+  RELOAD_TABLE,
+  removeTable,
+  renderReloadPause,
+} from "../../linux/nft/index.ts";
 import { openBackendOrders } from "../../migrations/index.ts";
 import type { BackendReading } from "../../resource-agents/backend-states.ts";
 import type {
@@ -20,6 +21,7 @@ import {
   type AgentState,
   type BackendsEffect,
   type BackendsEvent,
+  hasDisabledBackends,
   listBackendNotes,
   listBackendServers,
   listUntriedBackends,
@@ -34,6 +36,9 @@ import {
   noteDownBackends,
 } from "../core/deployment/index.ts";
 import {
+  type BackendsDepth,
+  type CheckedBackend,
+  type Command,
   type NodeQuery,
   type ResourceNote,
   renderResourceAgentName,
@@ -43,6 +48,9 @@ import {
 import { withinMs } from "../shell/clock.ts";
 import { type ActionPorts, queryContext } from "../shell/executor/index.ts";
 import { BackendHealth } from "./backend-health.ts";
+import { addTraffic } from "./backend-traffic.ts";
+import { listBrought } from "./brought-files.ts";
+import { checkBackend } from "./check-backend.ts";
 
 const FILE = "backend-orders.json";
 const LOOK_MAX_MS = 2000;
@@ -117,33 +125,68 @@ export class BackendKeeper {
   }
 
   /** Takes an operator's orders. Null once they are on the disk; otherwise the reason. */
-  async order(given: { resource: string; names: readonly string[]; mode: BackendMode }) {
-    const { resource, names, mode } = given;
+  async order({ kind: _, names, ...given }: Command & { readonly kind: "orderBackends" }) {
     if (this.#isRefused) return `${FILE} is from a later release, so no order can be stored`;
-    this.#step({ kind: "ordered", orders: names.map((name) => ({ resource, name, mode })) });
+    this.#step({ kind: "ordered", orders: names.map((name) => ({ ...given, name })) });
     const problem = await this.#writes;
     return problem && `the order holds, but this host could not store it: ${problem}`;
   }
 
   /** The backends of each server. One that is being started or reloaded is left out. */
-  async list({ depth }: NodeQuery<"backends">): Promise<readonly ServerBackends[]> {
+  async list({ depth, names }: NodeQuery<"backends">): Promise<readonly ServerBackends[]> {
     const describe = async (server: Server): Promise<ServerBackends> => {
-      const { resource, agent, context } = server;
-      if (depth !== "known") await withinMs(this.#look(agent, context, "list"), LOOK_MAX_MS);
-      const { health, isRunning } = await this.#findHealth(server);
-      const listed = (await agent.listBackends?.(context, depth !== "known")) ?? null;
-      if (depth === "tried") await withinMs(health.tryDue(listed, "list"), TRY_MAX_MS);
+      const { resource, agent } = server;
+      const { listed, groups, isRunning } = await this.#describe(server, depth);
+      const countsConnections = depth === "tried" || names !== undefined;
+      const wanted = names === undefined ? null : new Set(names);
+      const reasons = this.#state.orders.flatMap((one) =>
+        one.resource === resource && one.reason ? [[one.name, one.reason]] : [],
+      );
+      const files = groups.flatMap(({ members }) => members.flatMap(({ place }) => place ?? []));
       return {
-        ...listed,
         ...{ resource, isRunning, server: findBuiltInServer(agent.metadata.type)?.name ?? "" },
-        groups: health.describe(listed, depth === "tried" ? 1 : FAILURES_LEAST),
+        ...(listed?.setup && { setup: listed.setup }),
+        groups: countsConnections ? await addTraffic(groups, listed, wanted) : groups,
+        countsConnections,
         orders: Object.fromEntries(modesOrdered(this.#state.orders, resource)),
+        reasons: Object.fromEntries(reasons),
+        broughtFiles:
+          depth === "known" ? [] : listBrought(this.#ports.stateFolder, resource, files),
         problem: this.#state.problems.get(resource) ?? "",
       };
     };
     // An order that is listed has been written.
     await withinMs(this.#writes, LOOK_MAX_MS);
     return Promise.all((await this.#listServers()).map(describe));
+  }
+
+  /** Checks the health of these backends now. */
+  async check({ names, check }: NodeQuery<"backendChecks">): Promise<readonly CheckedBackend[]> {
+    const checkOf = async (server: Server) => {
+      const { listed, groups } = await this.#describe(server, "read");
+      const all = groups.flatMap(({ members }) =>
+        members.filter((one) => names.includes(one.name)),
+      );
+      const { resource } = server;
+      return Promise.all(
+        all.map(async (one) => ({
+          resource,
+          name: one.name,
+          ...(await checkBackend(one, listed, check)),
+        })),
+      );
+    };
+    return (await Promise.all((await this.#listServers()).map(checkOf))).flat();
+  }
+
+  async #describe(server: Server, depth: BackendsDepth) {
+    const { agent, context } = server;
+    if (depth !== "known") await withinMs(this.#look(agent, context, "list"), LOOK_MAX_MS);
+    const { health, isRunning } = await this.#findHealth(server);
+    const listed = (await agent.listBackends?.(context, depth !== "known")) ?? null;
+    if (depth === "tried") await withinMs(health.tryDue(listed, "list"), TRY_MAX_MS);
+    const groups = health.describe(listed, depth === "tried" ? 1 : FAILURES_LEAST);
+    return { listed, groups, isRunning };
   }
 
   listNotes(resource: string): readonly ResourceNote[] {
@@ -159,12 +202,35 @@ export class BackendKeeper {
         const look = (maxMs: number) =>
           withinMs(this.#look(agent, { ...context, timeoutMs: LOOK_MAX_MS }, "change"), maxMs);
         if (context.followsHang !== true) await look(LAST_LOOK_MS);
-        const result = await act(context);
-        if (this.#state.orders.length > 0) await look(LOOK_MAX_MS);
-        return result;
+        let isPaused = false;
+        const beforeReload = async (): Promise<void> => {
+          isPaused = await this.#pauseClients(agent, context);
+        };
+        try {
+          const result = await act({ ...context, beforeReload });
+          if (this.#state.orders.length > 0) await look(LOOK_MAX_MS);
+          // The first look may have met a former worker.
+          if (isPaused) await look(LOOK_MAX_MS);
+          return result;
+        } finally {
+          if (isPaused) await removeTable(nftOf(context), RELOAD_TABLE);
+        }
       };
     const reload = agent.reloadService && { reloadService: around(agent.reloadService) };
     return { ...agent, start: around(agent.start), stop: around(agent.stop), ...reload };
+  }
+
+  /**
+   * A new worker uses every backend until it is told otherwise, so new connections wait meanwhile.
+   * Without nft the reload goes on all the same. True if they wait.
+   */
+  async #pauseClients(agent: ResourceAgent, context: ResourceAgentContext): Promise<boolean> {
+    if (!hasDisabledBackends(this.#state, withoutNumber(context.resource))) return false;
+    const ports = (await agent.describeServed?.(context))?.listeners.map(({ port }) => port) ?? [];
+    if (ports.length === 0) return false;
+    const problem = await loadTable(nftOf(context), renderReloadPause(ports));
+    if (problem !== null) this.#complain(problem);
+    return problem === null;
   }
 
   /** Performs all effects but `setModes`, which needs the server that the caller has read. */
@@ -210,7 +276,7 @@ export class BackendKeeper {
     return servers;
   }
 
-  /** One round of connections, on the host that has the clients. */
+  /** One round. The active host connects, and the other one goes by its server's checks. */
   async #tryBackends(servers: readonly Server[]): Promise<void> {
     this.#roundAtMs = Number.POSITIVE_INFINITY;
     const beganAtMs = performance.now();
@@ -219,14 +285,14 @@ export class BackendKeeper {
     try {
       const state = this.#ports.state();
       const skipped = state === undefined ? null : listUntriedBackends(state, Date.now());
-      for (const server of skipped === null ? [] : servers) {
+      for (const server of servers) {
         const { health, isRunning } = await this.#findHealth(server);
         if (!isRunning) continue;
-        // A server that takes no orders lists its files, which it may not have loaded.
-        const { agent, context } = server;
-        const listed = (agent.backends && (await agent.listBackends?.(context))) ?? null;
-        await health.tryDue(listed, "routine", skipped ?? []);
-        const down = listDownBackends(health.describe(listed, 1));
+        const listed = (await server.agent.listBackends?.(server.context)) ?? null;
+        if (skipped !== null) await health.tryDue(listed, "routine", skipped);
+        // The results of this host's own connections are out of date once it makes none.
+        const judge = skipped === null ? new BackendHealth(null) : health;
+        const down = listDownBackends(judge.describe(listed, 1));
         found.set(server.resource, down);
         // One round may be a restart, or a whole group whose backends fail one after the other.
         const before = new Set(this.#lastDown.get(server.resource));

@@ -43,7 +43,7 @@ const APART = new RegExp(
   [
     "^lbctl (?:init|join|resource (?:check|reload|deploy|rollback|draft|put-back",
     "|pull-runtime|debug-\\w+)",
-    "|backend enable|certificate \\w+|config (?:backup|confirm|conflicts discard)",
+    "|backend check|certificate \\w+|config (?:backup|confirm|conflicts discard)",
     "|stonith (?:fence|confirm|(?:history|watchdog) \\w+)|quorum device \\w+|alert .+|drill .+)$",
   ].join(""),
 );

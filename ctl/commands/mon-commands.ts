@@ -15,6 +15,7 @@ import {
 } from "../render/status/render-mon.ts";
 import type { Session } from "../session.ts";
 import { inLines } from "../shown-facts.ts";
+import { readKnown } from "./backends/read-backends.ts";
 import type { Call } from "./call.ts";
 import { type CommandSpec, FORMAT } from "./command-kit.ts";
 import { followStatus } from "./wait-until-stable.ts";
@@ -118,7 +119,11 @@ async function runMetrics(session: Session, file: string | undefined): Promise<v
   };
   try {
     const status = await session.withAgent((agent) => agent.getStatus());
-    write({ status, certificates: await readCertificates(status) });
+    const hasDown =
+      status.findings.some(({ code }) => code === "backend-down") ||
+      status.clients?.backends?.some(({ state }) => state === "failing");
+    const backends = hasDown ? await session.withAgent((agent) => readKnown(agent, status)) : null;
+    write({ status, certificates: await readCertificates(status), ...(backends && { backends }) });
   } catch (error) {
     if (isUnreachable(error)) write(null);
     throw error;

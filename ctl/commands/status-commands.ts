@@ -1,7 +1,6 @@
 /** `lbctl status`, `config`, `quorum`: commands that show the cluster. */
 
 import { existsSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import { parseDuration } from "../../agent/core/configuration/index.ts";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
 import { visibleLine } from "../../base/index.ts";
@@ -27,7 +26,7 @@ import {
 } from "../render/status/render-status.ts";
 import { judgeStatus } from "../render/status/render-verdict.ts";
 import type { Session } from "../session.ts";
-import { joinHosts, readHosts } from "./backends/read-backends.ts";
+import { readKnown } from "./backends/read-backends.ts";
 import type { Call, Render } from "./call.ts";
 import { CONFLICT_COMMAND } from "./cluster/conflict-commands.ts";
 import { DEVICE_COMMAND } from "./cluster/device-commands.ts";
@@ -45,8 +44,6 @@ import { followStatus, parseWait, waitUntilStable } from "./wait-until-stable.ts
 const UNIT_LINK = "/etc/systemd/system/multi-user.target.wants/lb-agent.service";
 /** Limit of `status wait` without a number, as with pcs. */
 const WAIT_MAX_S = "3600";
-/** A host that hangs must not hold up the status. */
-const BACKENDS_MAX_MS = 3000;
 
 const FOLLOW = ["--follow", "show the status again whenever something changes"] as const;
 const WHOLE = [
@@ -138,10 +135,9 @@ async function showStatus(call: Call): Promise<void> {
 /** By what the agents know already: a status asks no server and no backend. */
 function describeBackends(call: Call): Promise<readonly string[]> {
   return call.withAgent(async (agent) => {
-    const reading = readHosts(agent, await agent.getStatus(), "known");
-    const hosts = await Promise.race([reading, sleep(BACKENDS_MAX_MS, null, { ref: false })]);
-    if (hosts === null) return ["Backends: no answer in time; see lbctl backend"];
-    return backendsSection(joinHosts(hosts)).map((line) => visibleLine(line));
+    const list = await readKnown(agent, await agent.getStatus());
+    if (list === null) return ["Backends: no answer in time; see lbctl backend"];
+    return backendsSection(list).map((line) => visibleLine(line));
   });
 }
 

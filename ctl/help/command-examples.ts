@@ -24,7 +24,7 @@ export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["backend", "list them, with their state on both hosts"],
     ["backend drain app1", "no new clients for the backends on the host app1"],
     ["backend disable shop/app1:8080 --wait", "no requests; wait for the open ones"],
-    ["backend enable app1", "after the maintenance"],
+    ["backend enable app1 --wait --health /health", "as soon as that page answers"],
   ],
   "certificate deploy": [["certificate deploy", "after replacing a certificate and its key"]],
   "certificate rollback": [["certificate rollback www.example.com", "back to the one before"]],

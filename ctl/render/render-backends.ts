@@ -5,16 +5,18 @@ import { bullet, inParentheses, joinSections, titled } from "./listing-parts.ts"
 /** Paths that are named for one group. */
 const PATHS_SHOWN = 4;
 
-export const NGINX_ADVICE =
-  'To take a backend of nginx out, add "down" to its server line in the upstream, ' +
-  "and run: lbctl resource deploy";
+const NGINX_ADVICE =
+  'To take a backend of nginx out, add "down" to the line that this names: ' +
+  "lbctl backend disable NAME";
 
 /** A backend as one host has it. */
 export interface BackendOnHost {
   readonly node: string;
   readonly state: "enabled" | "draining" | "disabled" | "stopped" | "unknown";
-  readonly health: "up" | "down" | "unknown";
+  /** `up`: a health check has passed. `port-open`: it accepts connections. */
+  readonly health: "up" | "port-open" | "down" | "unknown";
   readonly open: number | null;
+  readonly idleSeconds: number | null;
 }
 
 /** A backend of one group. */
@@ -24,6 +26,14 @@ export interface ShownBackend extends Pick<ListedBackend, "name" | "control"> {
   readonly group: string;
   readonly paths: readonly string[];
   readonly address: string;
+  readonly weight: number | null;
+  readonly isBackup: boolean;
+  /** These are "" if there is none; see `ListedBackend`. */
+  readonly reason: string;
+  readonly place: string;
+  readonly obstacle: string;
+  /** The lines and backends through which it still gets requests while it is out. */
+  readonly otherRoutes: readonly string[];
   readonly hosts: readonly BackendOnHost[];
 }
 
@@ -41,8 +51,12 @@ export interface BackendList {
 export function renderBackends({ nodes, backends }: BackendList): string {
   const head = nodes.map(({ name, isActive }) => (isActive ? `${name} (active)` : name));
   const tables = [...groupBy(backends, ({ resource }) => resource)].map(([resource, own]) => {
-    const cellsOf = (one: ShownBackend) => [`  ${nameOf(one)}`, ...one.hosts.map(renderState)];
-    const rows = [[`Backends of ${resource}`, ...head], ...own.map(cellsOf)];
+    const cellsOf = (one: ShownBackend) => [
+      `  ${nameOf(one)}`,
+      `${one.weight ?? ""}${one.isBackup ? ", backup" : ""}`,
+      ...one.hosts.map((host) => renderState(host, one)),
+    ];
+    const rows = [[`Backends of ${resource}`, "weight", ...head], ...own.map(cellsOf)];
     const widths = rows[0]?.map((_, at) => Math.max(...rows.map((row) => row[at]?.length ?? 0)));
     const line = (row: readonly string[] = []) =>
       row
@@ -51,12 +65,21 @@ export function renderBackends({ nodes, backends }: BackendList): string {
         .trimEnd();
     const groups = splitGroups(own).flatMap((members) => [
       headingOf(members),
-      ...members.map((one) => line(cellsOf(one))),
+      ...members.flatMap((one) => [
+        line(cellsOf(one)),
+        ...(one.reason === "" || !one.hosts.some(isOut) ? [] : [`    reason: ${one.reason}`]),
+        ...one.otherRoutes.map((route) => `    still reachable through ${route}`),
+      ]),
     ]);
     return [line(rows[0]), ...groups];
   });
   const notes = [
     ...nodes.flatMap(({ name, problem }) => (problem === "" ? [] : `${name}: ${problem}`)),
+    ...[...groupBy(backends, ({ obstacle }) => obstacle)].flatMap(([obstacle, [first, second]]) =>
+      obstacle === ""
+        ? []
+        : `${first?.name}${second ? " and others" : ""} cannot be taken out: ${obstacle}`,
+    ),
     ...(backends.some(({ server }) => server === "nginx") ? [NGINX_ADVICE] : []),
     ...(backends.some(({ control }) => control !== "files")
       ? ["To change one: lbctl backend drain|disable|enable NAME"]
@@ -103,8 +126,17 @@ function nameOf({ name, group, address }: ShownBackend): string {
   return name.includes(address) ? name : `${name} (${address})`;
 }
 
-function renderState({ state, health, open }: BackendOnHost): string {
-  const words = { up: ["up"], down: ["DOWN"], unknown: [] }[health];
+function renderState(host: BackendOnHost, { otherRoutes }: ShownBackend): string {
+  const { state, health, open, idleSeconds } = host;
   if (state === "stopped") return "server stopped";
-  return [state, ...words, ...(open ? [`${open} open`] : [])].join(", ");
+  return [
+    isOut(host) && otherRoutes.length > 0 ? `${state} in part` : state,
+    ...{ up: ["up"], "port-open": ["port open"], down: ["DOWN"], unknown: [] }[health],
+    ...(open ? [`${open} open`] : []),
+    ...(state === "draining" && idleSeconds !== null ? [`last request ${idleSeconds} s ago`] : []),
+  ].join(", ");
+}
+
+function isOut({ state }: BackendOnHost): boolean {
+  return state === "draining" || state === "disabled";
 }

@@ -8,6 +8,7 @@ import {
   type HeartbeatCounters,
   type ReadinessStatus,
 } from "../../agent/core/model/index.ts";
+import type { BackendList } from "./render-backends.ts";
 import { startedAtMs } from "./status/status-sections.ts";
 
 // The text form of metrics that Prometheus reads (exposition format 0.0.4).
@@ -52,6 +53,8 @@ export interface ClusterFacts {
     readonly endsAtMs: number;
     readonly lifetimeMs: number;
   }[];
+  /** Absent while the status knows of no backend that is down. */
+  readonly backends?: BackendList;
 }
 
 /** Null: the agent of this host does not answer. */
@@ -122,6 +125,16 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
     ({ clients }) =>
       (clients?.backends ?? []).flatMap(({ resource, name: group, state: own }) =>
         GROUP_STATES.map((state): Sample => [{ resource, group, state }, +(state === own)]),
+      ),
+  ),
+  gauge(
+    "backend_down",
+    "1: the backend is enabled, and is down for this node. Other backends have no value.",
+    (_status, { backends }) =>
+      (backends?.backends ?? []).flatMap(({ resource, group, name: backend, hosts }) =>
+        hosts
+          .filter(({ state, health }) => state === "enabled" && health === "down")
+          .map(({ node }): Sample => [{ resource, group, backend, node }, 1]),
       ),
   ),
   gauge(

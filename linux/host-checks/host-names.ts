@@ -10,6 +10,8 @@ const HOSTS_FILE = "/etc/hosts";
 const KNOWN_MS = 60_000;
 const KNOWN_MAX = 1024;
 const NODE_LOOKUP_MAX_MS = 2000;
+/** Names that one call of `lookUpHosts` asks for. The first ones go first. */
+const LOOKUPS_MAX = 100;
 
 /** Lookups under way, so that a name service that hangs is not asked for the same name again. */
 const asked = new Map<string, Promise<readonly string[]>>();
@@ -63,6 +65,23 @@ export async function resolveHosts(
   await awaitAll(others.filter((name) => !isKnown(name)).map(resolve), NODE_LOOKUP_MAX_MS);
   for (const name of others) found.set(name, resolved.get(name)?.ips ?? []);
   return found;
+}
+
+/** The addresses of these hosts by the name service; none for a name that takes too long. */
+export async function lookUpHosts(
+  hosts: Iterable<string>,
+  timeoutMs: number,
+): Promise<ReadonlyMap<string, readonly string[]>> {
+  const all = [...new Set(hosts)];
+  const isName = (host: string) => isIP(plainAddress(host)) === 0 && !host.startsWith("/");
+  const due = all.filter((host) => isName(host) && !isKnown(host));
+  await awaitAll(due.slice(0, LOOKUPS_MAX).map(resolve), timeoutMs);
+  return new Map(
+    all.map((host) => [
+      host,
+      isName(host) ? (resolved.get(host)?.ips ?? []) : [plainAddress(host)],
+    ]),
+  );
 }
 
 /** True if two host names differ at most in their domains. */

@@ -26,6 +26,7 @@ export {
   checkNames,
   type HostsLine,
   isNamedLike,
+  lookUpHosts,
   readHostsLines,
   resolveHosts,
 } from "./host-names.ts";

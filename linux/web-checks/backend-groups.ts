@@ -1,5 +1,5 @@
 import type { ServedGroup } from "../../base/index.ts";
-import { isLoopback, showHostPort } from "../host-checks/index.ts";
+import { isLoopback, showHostPort, withoutBrackets } from "../host-checks/index.ts";
 import { askSocket } from "./ask-socket.ts";
 
 /** A server that requests are passed on to. */
@@ -12,7 +12,7 @@ export interface Backend {
 export type BackendGroup = ServedGroup;
 
 /** A backend as a configuration names it; `group` null: in none. */
-export interface FoundBackend extends Backend, Pick<ServedGroup, "speaks"> {
+export interface FoundBackend extends Backend, Pick<ServedGroup, "speaks" | "hasOwnResolver"> {
   readonly group: string | null;
 }
 
@@ -23,6 +23,9 @@ const BACKENDS_SHOWN = 3;
 const REACH_MAX_MS = 2000;
 /** Minimum time for the answers: with less, a slow backend would look as if it were down. */
 const REACH_LEAST_MS = 500;
+
+const TARGET = /^(?:[^/@]{0,200}@)?(\[[\da-f:.]+\]|[\w.-]+)(?::(\d{1,5}))?(.?)/i;
+const SCHEME_PORTS = new Map(Object.entries({ http: 80, ws: 80, https: 443, wss: 443, ajp: 8009 }));
 
 /** All backends of a server. */
 export interface GatheredGroups {
@@ -38,17 +41,20 @@ export interface GatheredGroups {
 export function gatherGroups(found: readonly FoundBackend[]): GatheredGroups {
   const groups = new Map<string, Map<string, Backend>>();
   const protocols = new Map<string, Pick<ServedGroup, "speaks">>();
-  for (const { group, host, port, speaks } of found) {
+  const resolving = new Set<string>();
+  for (const { group, host, port, speaks, hasOwnResolver } of found) {
     const shown = showBackend({ host, port });
     const name = group ?? shown;
     const members = groups.get(name) ?? new Map<string, Backend>();
     groups.set(name, members.set(shown, { host, port }));
     if (speaks !== undefined) protocols.set(name, { speaks });
+    if (hasOwnResolver) resolving.add(name);
   }
   const all = [...groups].map(([name, members]) => ({
     name,
     members: [...members.values()],
     ...protocols.get(name),
+    ...(resolving.has(name) && { hasOwnResolver: true }),
   }));
   const hasLoopback = ({ members }: BackendGroup) => members.some(({ host }) => isLoopback(host));
   return {
@@ -64,6 +70,20 @@ export function parseBackend(text: string, portDefault: number | null): Backend 
   const port = match?.[3] === undefined ? portDefault : Number(match[3]);
   if (host === undefined || port === null || port < 1 || port > 65_535) return null;
   return { host: host.toLowerCase(), port };
+}
+
+/** The hosts that a word of a configuration may lead to, with or without a scheme and a port. */
+export function findTargets(word: string): readonly Backend[] {
+  const socket = /unix:(\/[^|:]+)/.exec(word)?.[1];
+  if (socket !== undefined) return [{ host: socket, port: 0 }];
+  const [, scheme = "", rest = word] = /(?:^|\W)([a-z2]{2,8}):\/\/(.*)/is.exec(word) ?? [];
+  // A map of httpd separates the targets among which it chooses by bars.
+  return rest.split("|").flatMap((target) => {
+    const [, host, port, next] = TARGET.exec(target) ?? [];
+    if (host === undefined) return [];
+    const usual = next === ":" ? 0 : (SCHEME_PORTS.get(scheme.toLowerCase()) ?? 0);
+    return { host: withoutBrackets(host).toLowerCase(), port: Number(port ?? usual) };
+  });
 }
 
 /**

@@ -9,6 +9,7 @@ export {
   type Backend,
   type BackendGroup,
   type FoundBackend,
+  findTargets,
   type GatheredGroups,
   gatherGroups,
   parseBackend,

@@ -65,6 +65,8 @@ export interface FetchOptions {
   readonly sampleBytes?: number;
   /** The most that is read of the body; by default 512 KiB. */
   readonly bytesMax?: number;
+  /** The method, if `wants` and `form` do not give it. */
+  readonly method?: string;
   /** Encoded fields, which are sent with POST. */
   readonly form?: string;
   readonly headers?: Readonly<Record<string, string>>;
@@ -197,10 +199,11 @@ export async function tryConnect(
   return answer.kind === "failed" ? answer.reason : null;
 }
 
-function requestLine({ pathname, search }: URL, { wants, isCached, form }: FetchOptions) {
+function requestLine({ pathname, search }: URL, options: FetchOptions) {
+  const { wants, isCached, form, method: usual = "GET" } = options;
   if (wants === "server") return { method: "OPTIONS", path: "*" };
   const query = search === "" && isCached ? OWN_QUERY : search;
-  const method = form !== undefined ? "POST" : wants === "head" ? "HEAD" : "GET";
+  const method = form !== undefined ? "POST" : wants === "head" ? "HEAD" : usual;
   return { method, path: `${pathname}${query}` };
 }
 

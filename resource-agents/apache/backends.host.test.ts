@@ -22,6 +22,7 @@ import { makeCertificate } from "../../test/host/conformance/test-certificate.ts
 import { httpdFlavour } from "../../test/lab/httpd-files.ts";
 import { exampleQueryContext } from "../../test/support/query-context.ts";
 import { APACHE_BACKENDS } from "./backends.ts";
+import { parseManager } from "./balancer-page.ts";
 import { APACHE_AGENT } from "./index.ts";
 
 const MODULES = [
@@ -129,6 +130,8 @@ suite("the backends of a real httpd", function () {
     "two virtual hosts": () =>
       site("first.example", pool() + pass) + site("shop.example", pool() + pass),
     "the main server and again in a host": () => pool() + site("shop.example", pool() + pass),
+    "a host with a name as its address": () =>
+      site("shop.example", pool() + pass).replace("*:", "localhost:"),
     "a host with BalancerPersist": () =>
       site("shop.example", `BalancerPersist On\n${pool()}${pass}`),
   };
@@ -266,6 +269,38 @@ suite("the backends of a real httpd", function () {
       assert.deepEqual(out, [[`${name} 0`, "maint"]]);
       await order(name, "ready");
     }
+  });
+
+  test("the page of httpd 2.4.37, with single quotes, has the same rows", async () => {
+    await start(`${pool()}<Location /bm>\nSetHandler balancer-manager\n</Location>\n`, false);
+    const page = await get("/bm");
+    const old = page.replace(/(<td><a href=)"([^"]*)"/g, "$1'$2'");
+    assert.deepEqual([old === page, parseManager(old)?.rows.length], [false, 2]);
+    assert.deepEqual(parseManager(old), parseManager(page));
+  });
+
+  test("the list has weights, backups, the settings in the way, and other routes", async () => {
+    const text = pool("loadfactor=3 status=+H").replace("ROUTE", "ROUTE nonce=None nofailover=On");
+    await start(`${text}${pass}ProxyPassReverse / http://reverse:1/\nRewriteEngine On
+      RewriteRule ^/away http://away:2/ [R]\nRewriteRule ^/ws ws://127.0.0.1:${a}/ [NC,P]
+      ProxyPass /lone http://lone/ timeout=5\nSetEnvIf Cookie x to=other:3
+      RewriteRule ^/env http://%{ENV:to}/ [P]\n`);
+    await read();
+    const { groups, routes = [] } = (await listBackends(context())) ?? assert.fail();
+    const [first, second] = groups[0]?.members ?? [];
+    assert.deepEqual([first?.weight, first?.isBackup, second?.isBackup], [3, true, undefined]);
+    assert.match(`${second?.obstacle} ${second?.harm}`, /nonce=None.*nofailover/);
+    assert.deepEqual(
+      routes.map(({ host, port }) => `${host}:${port}`),
+      [`127.0.0.1:${a}`, "lone:80", "other:3"],
+    );
+  });
+
+  test("a virtual host that hides the manager is an obstacle, with its setting", async () => {
+    await start(site("shop.example", `${pool()}Redirect / https://shop.example/`));
+    await read();
+    const { obstacle = "" } = (await listBackends(context()))?.groups[0]?.members[0] ?? {};
+    assert.match(obstacle, /see Redirect at .*site.conf:\d+$/);
   });
 
   test("no key is looked for in a folder that another user can write", async () => {

@@ -6,6 +6,7 @@
 import { statSync } from "node:fs";
 import {
   type BackendMode,
+  type DirectRoute,
   groupBy,
   type ListedBackend,
   type ListedGroups,
@@ -21,6 +22,12 @@ import {
 } from "./balancer-page.ts";
 import { findPlaces, type ManagerPlace, planSetup } from "./balancer-places.ts";
 import { listMembers, type Member } from "./balancers.ts";
+import {
+  findBarrier,
+  listRoutes,
+  type MemberSettings,
+  openMemberSettings,
+} from "./member-settings.ts";
 import { lastRunConfig } from "./run-config.ts";
 import { describeServer, findParent } from "./server.ts";
 import { type ApacheSettings, readApacheSettings } from "./settings.ts";
@@ -37,7 +44,11 @@ const RETRY_MS = 2000;
 
 /** The balancers of the main server, or of one virtual host. */
 interface Scope {
-  readonly members: readonly Omit<Member, "line">[];
+  readonly members: readonly (Omit<Member, "line"> & MemberSettings)[];
+  /** See `findBarrier`. */
+  readonly barrier: string | null;
+  /** By member: its number of requests, and when that was first seen. */
+  readonly requests: Map<string, { readonly count: number; readonly sinceMs: number }>;
   /** The one that has worked comes first. */
   places: readonly ManagerPlace[];
   page: ManagerPage | null;
@@ -54,6 +65,10 @@ interface Load {
   readonly seenAtMs: number;
   readonly scopes: readonly Scope[];
   readonly setup: ListedGroups["setup"];
+  readonly routes: readonly DirectRoute[];
+  readonly parentPid: number;
+  /** By the wall clock. */
+  readonly loadedAtMs: number;
   readonly persists: boolean;
   readonly isEdited: boolean;
   /** Tells generations apart that have the same stamp. */
@@ -160,7 +175,13 @@ async function ask(context: ResourceAgentContext, load: Load, scope: Scope, orde
     if ("isRefused" in answer && !answer.isRefused) result.isRefused = false;
     if (context.signal.aborted) break;
   }
+  if (result.problem !== "" && scope.barrier !== null) result.problem += `; see ${scope.barrier}`;
   Object.assign(scope, result, { askedAtMs: performance.now() });
+  for (const [name, rows] of rowsOf(scope)) {
+    const count = rows.reduce((sum, { elected }) => sum + elected, 0);
+    if (scope.requests.get(name)?.count === count) continue;
+    scope.requests.set(name, { count, sinceMs: scope.askedAtMs });
+  }
 }
 
 function forgetPages(load: Load, nonce: string): void {
@@ -197,26 +218,54 @@ async function listBackends(context: ResourceAgentContext): Promise<ListedGroups
   const running = await findLoad(context);
   const load = running ?? (settings && (await readLoad(context, settings)));
   if (load === null) return null;
-  const groups = load.scopes.flatMap((scope) => {
-    const rows = rowsOf(scope);
-    const hasOwn = scope.places.some(({ keyFolder }) => keyFolder !== null);
-    const lacksLines = !hasOwn && (scope.places.length === 0 || scope.isRefused);
-    const toListed = ({ name, host, port, mode }: Scope["members"][number]): ListedBackend => {
-      const row = rows.get(name)?.[0];
-      const unread = running !== null && scope.places.length === 0 ? mode : null;
-      return {
-        ...{ name, host, port, mode: row?.mode ?? unread },
-        control: mode !== "ready" ? "files" : lacksLines ? "lines" : "orders",
-        ...(row && { open: row.open }),
-        ...(row?.failsChecks && { health: "down" }),
-      };
+  const members = load.scopes.flatMap((scope) => scope.members);
+  return {
+    groups: load.scopes.flatMap((scope) => listGroups(load, scope, running !== null)),
+    ...(load.setup && { setup: load.setup }),
+    checks: new Map(members.flatMap(({ name, check }) => (check ? [[name, check]] : []))),
+    withTls: new Set(members.flatMap(({ name, isTls }) => (isTls ? name : []))),
+    routes: load.routes,
+    // A child closes its listening sockets as soon as a reload has replaced it.
+    isCounted: ({ parentPid, isListening }) => parentPid === load.parentPid && isListening,
+  };
+}
+
+function listGroups(load: Load, scope: Scope, isRunning: boolean): ListedGroups["groups"] {
+  const rows = rowsOf(scope);
+  const hasOwn = scope.places.some(({ keyFolder }) => keyFolder !== null);
+  const lacksLines = !hasOwn && (scope.places.length === 0 || scope.isRefused);
+  const unreachable = hasOwn && scope.isRefused ? scope.problem : null;
+  const toListed = (member: Scope["members"][number], firstSet: number): ListedBackend => {
+    const { name, host, port, mode, harm } = member;
+    const row = rows.get(name)?.[0];
+    const unread = isRunning && scope.places.length === 0 ? mode : null;
+    const { set, isStandby } = row ?? member;
+    const obstacle = member.obstacle ?? unreachable;
+    const sinceMs = scope.requests.get(name)?.sinceMs ?? scope.askedAtMs;
+    return {
+      ...{ name, host, port, mode: row?.mode ?? unread },
+      control: mode !== "ready" ? "files" : lacksLines ? "lines" : "orders",
+      weight: Number(row?.factor) || member.weight,
+      ...((isStandby || set > firstSet) && { isBackup: true }),
+      ...(obstacle && { obstacle }),
+      ...(harm && { harm }),
+      ...(row && { open: row.open, idleSeconds: Math.floor((scope.askedAtMs - sinceMs) / 1000) }),
+      ...(row && judgeHealth(load, member, row)),
     };
-    // httpd drops a member whose URL begins with that of an earlier one.
-    const loaded = scope.members.filter(({ name }) => scope.page === null || rows.has(name));
-    const balancers = groupBy(loaded, ({ balancer }) => balancer);
-    return [...balancers].map(([name, members]) => ({ name, members: members.map(toListed) }));
+  };
+  // httpd drops a member whose URL begins with that of an earlier one.
+  const loaded = scope.members.filter(({ name }) => scope.page === null || rows.has(name));
+  return [...groupBy(loaded, ({ balancer }) => balancer)].map(([name, members]) => {
+    const firstSet = members.reduce((least, { set }) => Math.min(least, set), Infinity);
+    return { name, members: members.map((one) => toListed(one, firstSet)) };
   });
-  return { groups, ...(load.setup && { setup: load.setup }) };
+}
+
+/** The page shows only failed checks, so a backend has passed once a failure would have shown. */
+function judgeHealth(load: Load, { check }: MemberSettings, { failsChecks }: ManagerRow) {
+  if (failsChecks) return { health: "down", isChecked: check !== null } as const;
+  const hasPassed = check?.kind === "running" && Date.now() - load.loadedAtMs > check.lagMs;
+  return hasPassed && ({ health: "up", isChecked: true } as const);
 }
 
 function settingsOf(context: ResourceAgentContext): ApacheSettings | null {
@@ -262,11 +311,17 @@ async function readLoad(
   const used = members.filter(
     (one) => !inherits || hostOf(one.line) === "" || !ofMain.has(one.balancer),
   );
-  const placesOf = findPlaces(lines, config.facts.listens);
+  const settingsOfMember = openMemberSettings(lines);
+  const placesOf = await findPlaces(lines, config.facts.listens);
   const scopes = [...groupBy(used, ({ line }) => hostOf(line))].map(([id, own]): Scope => {
     const places = placesOf(id);
     return {
-      members: [...new Map(own.map(({ line: _, ...one }) => [one.name, one])).values()],
+      members: [...new Map(own.map((one) => [one.name, one])).values()].map((member) => {
+        const { line: _, ...one } = member;
+        return { ...one, ...settingsOfMember(member) };
+      }),
+      barrier: findBarrier(lines, id),
+      requests: new Map(),
       ...{ places, page: null, isRefused: false, askedAtMs: Number.NEGATIVE_INFINITY },
       problem: places.length === 0 ? "it has no balancer-manager that this host can reach" : "",
     };
@@ -275,6 +330,9 @@ async function readLoad(
   return {
     ...{ stamp, pidFile, scopes, seenAtMs: performance.now(), nonce: "", routineAtMs: 0 },
     setup: scopes.length === 0 ? undefined : planSetup(lines, config),
+    routes: listRoutes(lines, config.serverRoot ?? "/"),
+    parentPid: findParent(settings)?.pid ?? 0,
+    loadedAtMs: atMs,
     persists: lines.some(
       ({ name, args }) => name === "balancerpersist" && /^on$/i.test(args[0] ?? ""),
     ),

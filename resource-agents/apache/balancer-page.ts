@@ -10,9 +10,10 @@ import { parseMember } from "./balancers.ts";
 /** Room for about 20,000 backends. */
 const PAGE_MAX_BYTES = 16 * 1024 * 1024;
 const TITLE = /<h1>Load Balancer Manager for ([^<]{0,300})<\/h1>/;
-const LINK = /^[^"?]*\?b=([^"&]*)&(?:amp;)?w=([^"]*?)&(?:amp;)?nonce=([^"]*)">/;
+/** Before 2.4.41, as on RHEL 8, a link stands in single quotes. */
+const LINK = /^["'][^"?]*\?b=([^"&]*)&(?:amp;)?w=([^"]*?)&(?:amp;)?nonce=([^"']*)["']>/;
 /** The cells of a row, counted from the one after its link. */
-const [FACTOR_CELL, STATUS_CELL, BUSY_CELL] = [3, 5, 7];
+const [FACTOR_CELL, SET_CELL, STATUS_CELL, ELECTED_CELL, BUSY_CELL] = [3, 4, 5, 6, 7];
 /** The manager applies `N` before `D`, so `maint` leaves a drain on until `D` holds. */
 const FLAGS: Readonly<Record<BackendMode, string>> = {
   ready: "w_status_N=0&w_status_D=0&w_status_S=0",
@@ -26,6 +27,12 @@ export interface ManagerRow {
   readonly mode: BackendMode;
   readonly failsChecks: boolean;
   readonly open: number;
+  /** The requests that it has got since the last reload. */
+  readonly elected: number;
+  /** True for a hot standby and a spare. */
+  readonly isStandby: boolean;
+  /** Its `lbset`. A set is used when all lower ones have failed. */
+  readonly set: number;
   /** Its load factor, with two decimals. */
   readonly factor: string;
   /** Made at random for each balancer when httpd loads its files. */
@@ -105,7 +112,7 @@ function formOf({ row, mode }: ManagerOrder): string {
 export function parseManager(html: string): ManagerPage | null {
   const serverName = TITLE.exec(html)?.[1];
   if (serverName === undefined || !html.trimEnd().endsWith("</html>")) return null;
-  const rows = html.split('<tr>\n<td><a href="').flatMap((text): readonly ManagerRow[] => {
+  const rows = html.split("<tr>\n<td><a href=").flatMap((text): readonly ManagerRow[] => {
     const [, balancer, worker = "", nonce = ""] = LINK.exec(text.slice(0, 2000)) ?? [];
     if (balancer === undefined) return [];
     const cells = text.split("</td>", BUSY_CELL + 1).map((cell) => cell.replace("<td>", ""));
@@ -120,6 +127,9 @@ export function parseManager(html: string): ManagerPage | null {
         mode: isOut ? "maint" : flags.includes("Drn") ? "drain" : "ready",
         failsChecks: flags.includes("HcFl"),
         open: Number(cells[BUSY_CELL]) || 0,
+        elected: Number(cells[ELECTED_CELL]) || 0,
+        isStandby: flags.includes("Stby") || flags.includes("Spar"),
+        set: Number(cells[SET_CELL]) || 0,
         factor: cells[FACTOR_CELL] ?? "",
         nonce,
         fields: `b=${balancer}&w=${worker.replaceAll("&", "%26")}&nonce=${nonce}`,

@@ -6,6 +6,7 @@ import { realpathSync, statSync } from "node:fs";
 import { isIP } from "node:net";
 import { basename, dirname, resolve } from "node:path";
 import { groupBy, type ListedGroups } from "../../base/index.ts";
+import { lookUpHosts } from "../../linux/host-checks/index.ts";
 import { originOf } from "../../linux/web-checks/index.ts";
 import type { Listen } from "./config-facts.ts";
 import type { Directive } from "./directives.ts";
@@ -19,6 +20,8 @@ const SETUP_FILE = "lb-cluster-backends.conf";
 const KEY_FOLDER = new RegExp(`^-f '(/[^']*)/${KEY_FILE}'`);
 /** Every virtual host shows the main server's balancers, so a few of them are enough to try. */
 const PLACES_MAX = 8;
+/** Longest wait for the addresses of the names in `<VirtualHost>`. */
+const LOOKUP_MAX_MS = 1000;
 
 /** One way to a manager. */
 export interface ManagerPlace {
@@ -40,7 +43,16 @@ export function isManager({ name, args }: Directive): boolean {
 }
 
 /** Gives the places that show the balancers of a virtual host, best first; "": the main server. */
-export function findPlaces(directives: readonly Directive[], listens: readonly Listen[]) {
+export async function findPlaces(directives: readonly Directive[], listens: readonly Listen[]) {
+  const named = directives
+    .filter(({ name }) => name === "balancermember" || name === "sethandler")
+    .flatMap(addressesOf)
+    .map(splitAddress)
+    .filter(({ isAny }) => !isAny);
+  const ipsOf = await lookUpHosts(
+    named.map(({ host }) => host),
+    LOOKUP_MAX_MS,
+  );
   const scopes = groupBy(directives, hostOf);
   const main = scopes.get("") ?? [];
   const managers = groupBy(directives.filter(isManager), hostOf);
@@ -50,8 +62,9 @@ export function findPlaces(directives: readonly Directive[], listens: readonly L
       all.findLast(({ name }) => name === wanted)?.args[0];
     const host = lastOf("servername")(own)?.replace(/^\w+:\/\//, "") ?? null;
     const engine = lastOf("sslengine")(own) ?? lastOf("sslengine")(main);
-    const addresses = own[0]?.sections.find(({ name }) => name === "virtualhost")?.args ?? ["*"];
-    const origins = addresses
+    const origins = addressesOf(own[0])
+      .map(splitAddress)
+      .flatMap((one) => ipsOf.get(one.host)?.map((ip) => ({ ...one, host: ip })) ?? one)
       .flatMap((address) => listenersOf(address, listens))
       .map(({ ip, port, isTls }) =>
         originOf(ip, { port, isTls: /^on$/i.test(engine ?? (isTls ? "on" : "")) }),
@@ -78,14 +91,25 @@ function rankOf({ url, keyFolder }: ManagerPlace): number {
   return 2 * Number(keyFolder === null) + Number(url.protocol === "https:");
 }
 
-/** The listeners that an address of `<VirtualHost>` stands for. A name may be another host's. */
-function listenersOf(address: string, listens: readonly Listen[]) {
+function addressesOf(line: Directive | undefined): readonly string[] {
+  return line?.sections.find(({ name }) => name === "virtualhost")?.args ?? ["*"];
+}
+
+function splitAddress(address: string) {
   const [, six, four, port = "*"] = /^(?:\[([^\]]+)\]|([^:]*))(?::(\d+|\*))?$/.exec(address) ?? [];
-  const given = six ?? four ?? "";
-  const isAny = ["*", "_default_", "0.0.0.0", "::"].includes(given);
+  const host = six ?? four ?? "";
+  return { host, port, isAny: ["*", "_default_", "0.0.0.0", "::"].includes(host) };
+}
+
+/** The listeners that an address of `<VirtualHost>` stands for. */
+function listenersOf(address: ReturnType<typeof splitAddress>, listens: readonly Listen[]) {
+  const { host: given, port, isAny } = address;
   return listens
     .filter((one) => port === "*" || one.port === Number(port))
-    .filter(({ host }) => isAny || host === null || host === given)
+    .filter(
+      ({ host }) =>
+        isAny || host === null || [given, "0.0.0.0", "::"].includes(host) || isIP(host) === 0,
+    )
     .map((one) => ({ ...one, ip: isAny ? (one.host ?? "127.0.0.1") : given }))
     .map((one) => (one.ip === "localhost" ? { ...one, ip: "127.0.0.1" } : one))
     .filter(({ ip }) => isIP(ip) !== 0);
@@ -121,6 +145,9 @@ function linesFor(keyFolder: string): string {
     Require all granted
     <IfModule rewrite_module>
       RewriteEngine Off
+    </IfModule>
+    <IfModule security2_module>
+      SecRuleEngine Off
     </IfModule>
   </If>
 </Location>

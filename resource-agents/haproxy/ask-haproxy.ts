@@ -1,14 +1,7 @@
 import { existsSync } from "node:fs";
-import {
-  type BackendMode,
-  groupBy,
-  type ListedBackend,
-  type ListedGroups,
-} from "../../base/index.ts";
 import { readText } from "../../linux/host-checks/index.ts";
 import { type Answer, askSocket, failureOf } from "../../linux/web-checks/index.ts";
-import type { BackendStates } from "../backend-states.ts";
-import type { ResourceAgent, ResourceAgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import {
   describeHaproxy,
   explainOutput,
@@ -58,6 +51,17 @@ export async function askAsAdmin(server: HaproxyServer, command: string): Promis
   if (master !== null) return askThroughMaster(server, master, [command]);
   const admin = server.config.adminSockets.find((path) => existsSync(path));
   return admin === undefined ? usual : ask(server, admin, command);
+}
+
+/** Gives a command to the workers that still finish connections from before a reload. */
+export async function tellFormerWorkers(server: HaproxyServer, command: string): Promise<void> {
+  const socket = masterSocket(server);
+  const answer = socket === null ? null : await ask(server, socket, "show proc");
+  if (socket === null || answer?.kind !== "answered") return;
+  const [, former = ""] = answer.text.split("# old workers");
+  const pids = [...former.matchAll(/^([0-9]+)\s+worker\s/gm)].map(([, pid]) => pid);
+  // One that has ended meanwhile needs no order, and the kernel shows what the others still have.
+  await Promise.all(pids.map((pid) => ask(server, socket, `@!${pid} ${command}`)));
 }
 
 /** Asks the worker several questions. Gives the lines of each answer, or null for a missing one. */
@@ -170,110 +174,6 @@ async function ask({ context }: HaproxyServer, path: string, command: string): P
     if (!isRefused || signal.aborted || performance.now() >= refusesUntil) return answer;
     await context.wait(ASK_AGAIN_MS);
   }
-}
-
-// The states of HAProxy's servers: `show servers state` and `set server` of its socket.
-
-/** Bits of `srv_admin_state`. A server that the files disable has the first one too. */
-const [FORCED_MAINT, CONFIGURED_MAINT, FORCED_DRAIN] = [0x01, 0x04, 0x08];
-const [INHERITED_MAINT, UNRESOLVED_MAINT] = [0x02, 0x20];
-/** A bit of `srv_check_state`, and the least `srv_check_result` of a check that has passed. */
-const [CHECK_ENABLED, CHECK_PASSED] = [0x04, 3];
-
-/** The agent's access to the backends of a running HAProxy. */
-export const HAPROXY_BACKENDS: NonNullable<ResourceAgent["backends"]> = {
-  read: async (context) => {
-    const server = await describeRunning(context);
-    if (server === null) return null;
-    const before = await findWorker(server);
-    const answer = before === null ? null : await askWorker(server, "show servers state");
-    // An answer that was cut, or that another worker gave, would look like an operator's change.
-    const isWhole = answer?.kind === "answered" && /^1\n# be_id.*\n\n$/s.test(answer.text);
-    if (!isWhole || before === null || before !== (await findWorker(server))) return null;
-    return {
-      worker: before,
-      loadsModes: server.config.stateFile !== null,
-      ...parseStates(answer.text),
-    };
-  },
-  set: async (context, name, mode) => {
-    const server = await describeRunning(context);
-    const answer = server && (await askAsAdmin(server, `set server ${name} state ${mode}`));
-    if (answer?.kind !== "answered") return answer?.reason ?? "it has no socket";
-    return answer.text.trim() || null;
-  },
-};
-
-/** Parses the answer to `show servers state`. */
-export function parseStates(text: string): Pick<BackendStates, "modes" | "checks"> {
-  const rows = parseServers(text);
-  return {
-    modes: Object.fromEntries(rows.map(({ name, mode }) => [name, mode])),
-    checks: Object.fromEntries(
-      rows.flatMap(({ host, port, check }) => (check === null ? [] : [[`${host}:${port}`, check]])),
-    ),
-  };
-}
-
-function parseServers(text: string) {
-  const [, head = "", ...rows] = text.trimEnd().split("\n");
-  const columns = head.split(" ").slice(1);
-  return rows.map((row) => {
-    const values = row.split(" ");
-    const field = (name: string): string => values[columns.indexOf(name)] ?? "";
-    const admin = Number(field("srv_admin_state"));
-    const isMaint = (admin & (FORCED_MAINT | CONFIGURED_MAINT)) === FORCED_MAINT;
-    const mode: BackendMode = isMaint ? "maint" : (admin & FORCED_DRAIN) !== 0 ? "drain" : "ready";
-    const isChecked = admin === 0 && (Number(field("srv_check_state")) & CHECK_ENABLED) !== 0;
-    const unlessDown = Number(field("srv_check_result")) >= CHECK_PASSED ? "up" : "pending";
-    const check = field("srv_op_state") === "0" ? "down" : unlessDown;
-    return {
-      group: field("be_name"),
-      name: `${field("be_name")}/${field("srv_name")}`,
-      host: field("srv_fqdn") === "-" ? field("srv_addr") : field("srv_fqdn").toLowerCase(),
-      port: Number(field("srv_port")),
-      mode,
-      admin,
-      check: isChecked ? check : null,
-    } as const;
-  });
-}
-
-/** The servers of a running HAProxy. The free slots of a `server-template` are left out. */
-export async function listServers(
-  context: ResourceAgentContext,
-  countsOpen = false,
-): Promise<ListedGroups | null> {
-  const server = await describeRunning(context);
-  const states = server && (await askWorker(server, "show servers state"));
-  if (server === null || states?.kind !== "answered") return null;
-  const stat = countsOpen ? await askWorker(server, "show stat -1 4 -1") : null;
-  const rows =
-    stat?.kind === "answered" ? stat.text.split("\n").map((row) => row.split(",", 5)) : [];
-  const open = new Map(
-    rows.map(([group, name, , , sessions]) => [`${group}/${name}`, Number(sessions)]),
-  );
-  const toListed = ({
-    name,
-    host,
-    port,
-    mode,
-    admin,
-    check,
-  }: ReturnType<typeof parseServers>[number]): ListedBackend => {
-    // A server that the files disable, or that tracks a disabled one, is out without an order.
-    const isFixed = (admin & (CONFIGURED_MAINT | INHERITED_MAINT)) !== 0;
-    const isOut = (admin & (FORCED_MAINT | INHERITED_MAINT)) !== 0;
-    const count = open.get(name);
-    return {
-      ...{ name, host, port, mode: isOut ? "maint" : mode, control: isFixed ? "files" : "orders" },
-      ...((check === "up" || check === "down") && { health: check }),
-      ...(count !== undefined && { open: count }),
-    };
-  };
-  const used = parseServers(states.text).filter(({ admin }) => (admin & UNRESOLVED_MAINT) === 0);
-  const groups = groupBy(used, ({ group }) => group);
-  return { groups: [...groups].map(([name, own]) => ({ name, members: own.map(toListed) })) };
 }
 
 /** Null if the server does not run here. */

@@ -4,7 +4,7 @@ import { withSources } from "../../base/index.ts";
 import type { ResourceAgent } from "../contract.ts";
 import { masterAgent } from "../server-process/master-agent.ts";
 import { HAPROXY_RESTART } from "../server-process/restart-rules.ts";
-import { HAPROXY_BACKENDS, listServers } from "./ask-haproxy.ts";
+import { HAPROXY_BACKENDS, listServers } from "./backends.ts";
 import { checkHaproxyReadiness, findHaproxyNeeds, listHaproxyCompared } from "./check-readiness.ts";
 import { checkDeep, explainServing, findHaproxyDeep, prepareReload } from "./check-server.ts";
 import { readHaproxyLines } from "./read-config.ts";

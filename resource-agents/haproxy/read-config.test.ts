@@ -155,7 +155,12 @@ suite("configuration of haproxy", () => {
         ],
         speaks: "tcp",
       },
-      { name: "both", members: [{ host: "app.example", port: 90 }], speaks: "tcp" },
+      {
+        name: "both",
+        members: [{ host: "app.example", port: 90 }],
+        speaks: "tcp",
+        hasOwnResolver: true,
+      },
     ]);
   });
 

@@ -1,4 +1,5 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
+import { isIP } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import {
   parseMs,
@@ -24,6 +25,7 @@ import {
 import type { ResourceAgentContext, ServedListener } from "../contract.ts";
 import { joinListeners, toPages } from "../server-process/served-parts.ts";
 import { findSources } from "./find-sources.ts";
+import { listServerLines, optionOf } from "./server-lines.ts";
 import type { HaproxySettings } from "./settings.ts";
 
 const CACHED_MAX = 64;
@@ -388,13 +390,19 @@ function findServed(
 
 /** The servers of each backend and listen. One whose port depends on the client's is left out. */
 function findGroups(lines: readonly ConfigLine[]): GatheredGroups {
+  const resolving = new Set(
+    listServerLines(lines).flatMap((one) => (optionOf(one, "resolvers") ? one.group : [])),
+  );
   const members = listProxies(lines).flatMap(({ name: group, isHttp, lines: own }) =>
     own.flatMap((words) => {
       const [first, , second = "", third = ""] = words;
       const place = first === "server" ? second : first === "server-template" ? third : "";
       const backend = parseBackend(place.replace(/^(?:ipv[46]|tcp[46]?)@/, ""), null);
       if (backend === null || words.includes("disabled")) return [];
-      return [{ ...backend, group, ...(isHttp ? {} : ({ speaks: "tcp" } as const)) }];
+      const hasOwnResolver = resolving.has(group) && isIP(backend.host) === 0;
+      return [
+        { ...backend, group, hasOwnResolver, ...(isHttp ? {} : ({ speaks: "tcp" } as const)) },
+      ];
     }),
   );
   return gatherGroups(members);

@@ -101,7 +101,11 @@ const SERVER = masterAgent({
 });
 
 /** The resource agent for an nginx server. */
-export const NGINX_AGENT: ResourceAgent = { ...SERVER, listBackends: listUpstreams };
+export const NGINX_AGENT: ResourceAgent = {
+  ...SERVER,
+  listBackends: async (context) =>
+    listUpstreams(context, (await SERVER.describeLoaded?.(context)) ?? null),
+};
 
 const needsOf = new WeakMap<NginxConfig, ServerNeeds>();
 

@@ -10,6 +10,7 @@ import type {
   ServedSource,
   ServedUdpListener,
 } from "../../base/index.ts";
+import { groupBy } from "../../base/index.ts";
 import {
   areUnchanged,
   type CertificatePair,
@@ -189,7 +190,7 @@ function readFileTree(path: string, reader: Reader, depth: number): readonly Dir
     reader.files.push(path);
     reader.stamps.set(path, stampFile(path));
   }
-  return parseNginxConfig(readText(path)).flatMap((each) => splice(each, reader, depth));
+  return parseNginxConfig(readText(path), path).flatMap((each) => splice(each, reader, depth));
 }
 
 /** An include is replaced by what it includes. */
@@ -545,7 +546,8 @@ function listBackends(context: {
     const speaks = speaksOf(targets.filter(({ target }) => target === group));
     return named(block ?? [], "server").flatMap(({ args }) => {
       const backend = args.includes("down") ? null : parseBackend(args[0] ?? "", 80);
-      return backend === null ? [] : [{ ...backend, group, ...speaks }];
+      const hasOwnResolver = args.includes("resolve");
+      return backend === null ? [] : [{ ...backend, group, hasOwnResolver, ...speaks }];
     });
   });
   const direct = targets.flatMap((one) =>
@@ -553,7 +555,52 @@ function listBackends(context: {
       ? []
       : [{ ...one.target, group: null, ...speaksOf([one]) }],
   );
-  return [...ofUpstreams, ...direct];
+  // A value without a port may be a name of an upstream, a flag, or a part of an address.
+  const mapped = listPassedValues(outer).flatMap(({ value, variable }) => {
+    const place = /^(?:\w+:\/\/)?([^/]*)/.exec(value)?.[1] ?? "";
+    const backend = variable === null ? null : parseBackend(place, null);
+    return backend === null
+      ? []
+      : [
+          {
+            ...backend,
+            group: variable,
+            hasOwnResolver: isIP(backend.host) === 0,
+            ...speaksOf([]),
+          },
+        ];
+  });
+  return [...ofUpstreams, ...direct, ...mapped];
+}
+
+/**
+ * The words that say where requests go: the target of each pass, and the values of the variables in
+ * its host part. `variable`: the `map` that has the value; null: it stands in another line.
+ */
+export function listPassedValues(outer: Block) {
+  const all = [...blocksOf(outer)].flat();
+  const definitions = groupBy(
+    all.filter(({ name }) => ["map", "geo", "split_clients", "set"].includes(name)),
+    ({ name, args }) => (name === "set" ? args[0] : args.at(-1)) ?? "",
+  );
+  const found = all
+    .filter(({ name }) => PASSES.test(name))
+    .map((line): { line: Directive; value: string; variable: string | null } => {
+      return { line, value: line.args[0] ?? "", variable: null };
+    });
+  const followed = new Set<string>();
+  // The list grows while it is walked, and each variable is followed once.
+  for (const { value } of found) {
+    const [, name] = /^(?:\w+:\/\/|\$scheme:\/\/)?\$\{?(\w+)/.exec(value) ?? [];
+    const variable = `$${name}`;
+    if (followed.has(variable)) continue;
+    for (const one of definitions.get(variable) ?? []) {
+      if (one.block === null) found.push({ line: one, value: one.args[1] ?? "", variable: null });
+      for (const line of one.block ?? []) found.push({ line, value: line.args[0] ?? "", variable });
+    }
+    followed.add(variable);
+  }
+  return found;
 }
 
 /** The lowest `max_conns` of the servers of an upstream; null: none has a limit. */
@@ -643,10 +690,14 @@ export interface Directive {
   readonly name: string;
   readonly args: readonly string[];
   readonly block: readonly Directive[] | null;
+  /** `FILE:LINE` of a directive without a block. */
+  readonly place?: string;
 }
 
 interface Token {
   readonly kind: "word" | "end" | "open" | "close";
+  /** The index at which a word begins. */
+  readonly at?: number;
   readonly text: string;
 }
 
@@ -657,7 +708,8 @@ const FOREIGN_BLOCK = /_by_lua_block$/;
  * Parses the text of one file, as far as it is well formed: nginx itself tells what is wrong with a
  * configuration, and this tells only what a good one says. Braces that do not match end it early.
  */
-export function parseNginxConfig(text: string): readonly Directive[] {
+export function parseNginxConfig(text: string, file?: string): readonly Directive[] {
+  let [line, lineEndsAt] = [1, endOfLine(text, 0)];
   const root: Directive[] = [];
   const open: Directive[][] = [root];
   let words: string[] = [];
@@ -667,10 +719,14 @@ export function parseNginxConfig(text: string): readonly Directive[] {
     const [name, ...args] = words;
     switch (token.kind) {
       case "word":
+        for (; name === undefined && lineEndsAt < (token.at ?? 0); line++) {
+          lineEndsAt = endOfLine(text, lineEndsAt + 1);
+        }
         words.push(token.text);
         continue;
       case "end":
-        if (name !== undefined) inside.push({ name, args, block: null });
+        if (name !== undefined)
+          inside.push({ name, args, block: null, ...(file && { place: `${file}:${line}` }) });
         break;
       case "open": {
         const block: Directive[] = [];
@@ -709,7 +765,7 @@ function* tokenize(text: string): Generator<Token> {
       const word = readWord(text, at);
       if (isFirst) isForeign = FOREIGN_BLOCK.test(word.text);
       isFirst = false;
-      yield { kind: "word", text: word.text };
+      yield { kind: "word", text: word.text, at };
       at = word.endsAt;
     }
   }

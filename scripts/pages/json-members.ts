@@ -291,6 +291,13 @@ const BACKEND: Texts<ShownBackend> = {
   address: "`HOST:PORT`, or the path of a socket",
   control:
     "how its state is changed: `orders`, `files`, or `lines` if httpd needs some more lines first",
+  weight: "its weight or load factor; null if it is in no group",
+  isBackup: "true if it gets clients only when the others fail",
+  reason: "the `--reason` of the order that has taken it out",
+  place: "for nginx, `FILE:LINE` of its `server` line",
+  obstacle:
+    "why it [takes no order](../recipes/backends.md#setups-that-take-no-order); empty if it does",
+  otherRoutes: "while it is out, the lines and backends that still lead to its address",
   hosts: "one entry for each host",
 };
 
@@ -298,6 +305,12 @@ const BACKEND_ON_HOST: Texts<BackendOnHost> = {
   node: "the name of the host",
   state:
     "`enabled`, `draining`, `disabled`, `unknown`, or `stopped` if the server does not run there",
-  health: "`up`, `down` or `unknown`",
-  open: "the requests or connections that it has from this host; null if the server does not tell",
+  health:
+    "`up` if a health check has passed, `port-open` if only a connection has, " +
+    "`down` or `unknown`",
+  open:
+    "its [open connections](../recipes/backends.md#open-connections) from this host; " +
+    "null if they are not known",
+  idleSeconds:
+    "the least time since its last request from this host; " + "null if the server does not tell",
 };

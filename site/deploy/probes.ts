@@ -220,7 +220,14 @@ export function listBackends({ served, needs }: Reading) {
 export function chooseBackends(olds: readonly Reading[], next: Reading, which: "old" | "new") {
   const known = new Set(olds.flatMap((one) => [...listBackends(one).keys()]));
   const all = [...listBackends(next)].filter(([name]) => known.has(name) === (which === "old"));
-  return all.slice(0, BACKENDS_MAX).map(([subject, backend]) => ({ subject, ...backend }));
+  const ofServer = new Set(
+    next.served.groups
+      .flatMap((one) => (one.hasOwnResolver ? one.members : []))
+      .map(({ host }) => host),
+  );
+  return all
+    .slice(0, BACKENDS_MAX)
+    .map(([subject, one]) => ({ subject, ...one, isServersName: ofServer.has(one.host) }));
 }
 
 type Backends = ReturnType<typeof chooseBackends>;
@@ -238,7 +245,9 @@ export async function findDown(
   const members = backends.filter((one) => one.plain === null && !unknown.includes(one.host));
   const outcomes = members.length === 0 ? [] : await ask(host, node, { kind: "members", members });
   return [
-    ...unknown.map((subject): DeployStop => ({ code: "noName", node, subject })),
+    ...unknown
+      .filter((name) => !backends.some((one) => one.host === name && one.isServersName))
+      .map((subject): DeployStop => ({ code: "noName", node, subject })),
     ...members.flatMap(({ subject }, at): readonly DeployStop[] => {
       const answers = ["", outcomes[at] ?? "ok"] as const;
       return answers[1] === "ok" ? [] : [{ code: "memberDown", node, subject, answers }];

@@ -1,4 +1,5 @@
 /** Damaged and hostile input for the other parsers. `test:long -- fuzz` tries much more. */
+
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -15,11 +16,8 @@ import { parseJoinLine } from "../../ctl/init/recipe.ts";
 import { explainPage } from "../../linux/web-checks/page.ts";
 import { findConfigFacts } from "../../resource-agents/apache/config-facts.ts";
 import { readDirectives } from "../../resource-agents/apache/directives.ts";
-import {
-  parsePeers,
-  parseProcesses,
-  parseStates,
-} from "../../resource-agents/haproxy/ask-haproxy.ts";
+import { parsePeers, parseProcesses } from "../../resource-agents/haproxy/ask-haproxy.ts";
+import { parseStates } from "../../resource-agents/haproxy/backends.ts";
 import { parseHaproxyConfig } from "../../resource-agents/haproxy/read-config.ts";
 import {
   findServed,

@@ -10,6 +10,7 @@ export { UNSHARED_MAX } from "./changes/unshared-changes.ts";
 export {
   type BackendsEffect,
   type BackendsEvent,
+  hasDisabledBackends,
   listBackendNotes,
   listBackendServers,
   listUntriedBackends,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { type BackendOrder, followBackends, mergeOrders } from "./backend-orders.ts";
+import { type BackendOrder, followBackends, mergeOrders, noteBackends } from "./backend-orders.ts";
 
 const order = (
   mode: BackendOrder["mode"],
@@ -95,5 +95,36 @@ suite("the maintenance of backends", () => {
     const ended = Array.from({ length: 5000 }, (_, at) => order("ready", at + 2, "a", `app/${at}`));
     const merged = mergeOrders([order("maint")], ended);
     assert.deepEqual([merged.length, merged.at(-1)], [4000, order("maint")]);
+  });
+});
+
+suite("orders for backends that come and go", () => {
+  const out = (name: string): BackendOrder => ({
+    resource: "web",
+    name,
+    mode: "maint",
+    count: 1,
+    node: "ip1",
+  });
+
+  for (const [hasAll, mode] of [
+    [true, "ready"],
+    [false, "maint"],
+  ] as const) {
+    test(`one that appears in a worker is ${mode} if hasAll is ${hasAll}`, () => {
+      const { orders } = followBackends([out("app/a")], {
+        ...{ resource: "web", node: "ip1", seen: { worker: "1", modes: {} } },
+        found: { worker: "1", modes: { "app/a": "ready" }, loadsModes: false, hasAll },
+      });
+      assert.deepEqual(
+        orders.map((one) => one.mode),
+        [mode],
+      );
+    });
+  }
+
+  test("the status's command ends all of the maintenance that it names", () => {
+    const [note] = noteBackends([out("app/a"), out("api/a")], "");
+    assert.match(note?.text ?? "", /To end it: lbctl backend enable app.a api.a$/);
   });
 });

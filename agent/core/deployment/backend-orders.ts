@@ -18,6 +18,7 @@ export interface BackendOrder {
   readonly mode: BackendMode;
   readonly count: number;
   readonly node: NodeName;
+  readonly reason?: string;
 }
 
 /** The modes in one worker of a server. */
@@ -29,7 +30,11 @@ export interface SeenWorker {
 /** One look at a running server. `seen`: the look before, with what was set since. */
 export interface BackendLook extends Pick<BackendOrder, "resource" | "node"> {
   readonly seen: SeenWorker | undefined;
-  readonly found: SeenWorker & { readonly loadsModes: boolean; readonly mayBeConfigured?: boolean };
+  readonly found: SeenWorker & {
+    readonly loadsModes: boolean;
+    readonly mayBeConfigured?: boolean;
+    readonly hasAll?: boolean;
+  };
 }
 
 /** The name of the backend in a key of `modes`, which may go on to name one of its copies. */
@@ -44,8 +49,11 @@ export function followBackends(known: readonly BackendOrder[], look: BackendLook
   const isTyped = (key: string, mode: BackendMode): boolean => {
     const ordered = before.get(backendOf(key));
     if (mode === (ordered ?? "ready")) return false;
-    const last = seen?.worker === found.worker ? seen.modes[key] : undefined;
+    const isSameWorker = seen?.worker === found.worker;
+    const last = isSameWorker ? seen.modes[key] : undefined;
     if (last !== undefined) return mode !== last;
+    // Somebody has added it to the running worker, and an order for its name is about a former one.
+    if (isSameWorker && found.hasAll) return true;
     // A new worker begins with all backends ready, or as its files have them.
     return mode !== "ready" && !found.mayBeConfigured && !(found.loadsModes && ordered);
   };
@@ -73,7 +81,7 @@ export function addOrders(
   const count = 1 + known.reduce((most, one) => Math.max(most, one.count), 0);
   return mergeOrders(
     known,
-    given.map(({ resource, name, mode }) => ({ resource, name, mode, count, node })),
+    given.map((one) => ({ ...one, count, node })),
   );
 }
 
@@ -108,7 +116,11 @@ export function noteBackends(orders: readonly BackendOrder[], problem: string): 
   const named = nameSome(
     out.map(({ name, mode }) => (mode === "drain" ? `${name} (drain)` : name)),
   );
-  const end = `To end it: lbctl backend enable ${shellWord(first.name)}`;
+  const names = out.map(({ name }) => shellWord(name)).join(" ");
+  const end =
+    out.length > NAMED_MAX
+      ? "To see all: lbctl backend"
+      : `To end it: lbctl backend enable ${names}`;
   const text = `Backends of ${first.resource} in maintenance: ${named}. ${end}`;
   return [{ kind: "backend-maintenance", text, fix: "" }, ...refusal];
 }
@@ -125,7 +137,9 @@ export function listDownBackends(groups: ServerBackends["groups"]): readonly str
 
 /** The line of the status about them. */
 export function noteDownBackends(names: readonly string[]): ResourceNote[] {
-  return names.length === 0 ? [] : [{ kind: "backend-down", text: nameSome(names), fix: "" }];
+  if (names.length === 0) return [];
+  const backends = names.slice(0, NAMED_MAX + 1);
+  return [{ kind: "backend-down", backends, text: nameSome(names), fix: "" }];
 }
 
 function nameSome(names: readonly string[]): string {

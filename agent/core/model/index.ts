@@ -404,7 +404,12 @@ export {
   type WatchTarget,
 } from "./service-evidence.ts";
 export { isAdvisory, withoutAdvice } from "./status/advisory.ts";
-export { BACKEND_MODE, type ServerBackends } from "./status/backend-answers.ts";
+export {
+  BACKEND_MODE,
+  type CheckedBackend,
+  type ReportedBackend,
+  type ServerBackends,
+} from "./status/backend-answers.ts";
 export {
   type BackendGroupStatus,
   CLIENT_CONDITIONS,

@@ -19,7 +19,7 @@ import {
   TEXT,
   type ValueOf,
 } from "./configuration/shape.ts";
-import { SERVER_BACKENDS } from "./status/backend-answers.ts";
+import { CHECKED_BACKEND, SERVER_BACKENDS } from "./status/backend-answers.ts";
 
 const RUNTIME_ITEM: Shape<RuntimeItem> = object({
   name: TEXT,
@@ -48,12 +48,22 @@ const QUERIES = {
   },
   /**
    * The backends of each server. `known`: what the node knows already. `read`: it asks its servers
-   * first. `tried`: it also connects to the backends that no server checks.
+   * first. `tried`: it also connects to the backends that no server checks. With `names` it lists
+   * only these.
    */
   backends: {
-    query: kind("backends", { depth: choice(["known", "read", "tried"]) }),
+    query: kind("backends", {
+      depth: choice(["known", "read", "tried"]),
+      names: optional(list(TEXT)),
+    }),
     answer: list(SERVER_BACKENDS),
     isForReaders: true,
+  },
+  /** Checks backends once. `check`: a path, a URL or `port`, in place of the server's own check. */
+  backendChecks: {
+    query: kind("backendChecks", { names: list(TEXT), check: optional(TEXT) }),
+    answer: list(CHECKED_BACKEND),
+    isForReaders: false,
   },
 };
 

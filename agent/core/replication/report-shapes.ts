@@ -77,7 +77,16 @@ const RESOURCE_INSPECTION = object({
   servedUntil: optional(list(object({ file: TEXT, untilMs: FIGURE }))),
   presented: optional(VALUES),
   runtime: optional(list(RUNTIME_ITEM)),
-  notes: optional(list(object({ kind: word<ResourceNote["kind"]>(), text: TEXT, fix: TEXT }))),
+  notes: optional(
+    list(
+      object({
+        kind: word<ResourceNote["kind"]>(),
+        text: TEXT,
+        fix: TEXT,
+        backends: optional(TEXTS),
+      }),
+    ),
+  ),
   isStray: optional(FLAG),
 });
 

@@ -312,7 +312,9 @@ function sendToGroup(
     if (verdict === "maintenance") return { outcome: verdict };
     if (verdict === "up" && !isClose) return { outcome: "ok" };
     const reply = await sample.probe();
-    const isFailing = verdict === "down" && reply?.outcome === "ok";
+    const isServersName = reply?.outcome === "noName" && group.hasOwnResolver === true;
+    if (isServersName && verdict !== "down") return verdict === "up" ? { outcome: "ok" } : null;
+    const isFailing = verdict === "down" && (reply?.outcome === "ok" || isServersName);
     return isFailing
       ? { outcome: "failing", detail: reply.detail ?? String(group.members.length) }
       : reply;

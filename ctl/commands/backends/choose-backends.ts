@@ -1,28 +1,31 @@
 /** Finds the backends that an operator means, and the groups that an order would empty. */
 import { suggestNames } from "../../../agent/core/configuration/index.ts";
-import type { ServerBackends } from "../../../agent/core/model/index.ts";
-import { type BackendMode, type ListedBackend, visibleLine } from "../../../base/index.ts";
-import { refused } from "../../ctl-error.ts";
-import { NGINX_ADVICE } from "../../render/render-backends.ts";
+import type { ReportedBackend, ServerBackends } from "../../../agent/core/model/index.ts";
+import { type BackendMode, visibleLine } from "../../../base/index.ts";
+import { failed, refused } from "../../ctl-error.ts";
 import type { ServerGroup } from "./read-backends.ts";
 
 const KIND = { one: "backend", many: "backends", listedBy: "lbctl backend" };
 /** Backends that one message names. */
 const NAMED_MAX = 5;
 
-/** A backend that gets an order. */
-export interface Chosen extends Pick<ListedBackend, "name" | "control"> {
+/** A backend that an operator means. */
+export interface Chosen extends Partial<ReportedBackend> {
+  readonly name: string;
   readonly server: ServerBackends;
+  /** True if it was chosen by its host, all of whose ports then matter. */
+  readonly isByHost?: boolean;
 }
 
 /**
  * A word is a whole name, the part after its group, an address, or a host. It may fit backends of
  * several groups, if they are all on one host: that is the machine which gets its maintenance.
+ * `mode` null: they are only checked.
  */
 export function chooseBackends(
   groups: readonly ServerGroup[],
   words: readonly string[],
-  mode: BackendMode,
+  mode: BackendMode | null,
 ): readonly Chosen[] {
   const all = groups.flatMap(({ name: group, members, server }) =>
     members.map((one) => ({ ...one, group, server })),
@@ -42,13 +45,12 @@ export function chooseBackends(
         .join(", ");
       throw refused(visibleLine(`backend '${word}': fits several hosts, expected one of ${names}`));
     }
-    // A backend that the files take out needs no order to stay out.
-    const fixed = found.filter((one) => one.control === "files" && one.mode !== mode);
-    const inTheWay = fixed.find((one) => mode === "ready" || one.mode !== "maint");
-    const free = found.filter(({ control }) => control !== "files");
+    // A target outside of any group is reported as a route to the others.
+    const members = found.filter((one) => one.group !== one.address);
+    const meant = members.length > 0 ? members : found;
+    const inTheWay = mode === null ? undefined : meant.find((one) => !canBecome(one, mode));
     if (inTheWay !== undefined) throw refused(explainFixed(inTheWay));
-    if (free.length === 0 && found[0] !== undefined) throw refused(explainFixed(found[0]));
-    return free;
+    return meant.map((one) => ({ ...one, isByHost: exact.length === 0 && one.host === place }));
   });
   return [...new Map(chosen.map((one) => [`${one.server.resource} ${one.name}`, one])).values()];
 }
@@ -57,7 +59,7 @@ export function chooseBackends(
 function chooseRemoved(
   groups: readonly ServerGroup[],
   word: string,
-  mode: BackendMode,
+  mode: BackendMode | null,
 ): readonly Chosen[] {
   const server = groups.find((one) => Object.hasOwn(one.server.orders, word))?.server;
   if (server !== undefined && mode === "ready") return [{ name: word, control: "orders", server }];
@@ -71,31 +73,66 @@ function chooseRemoved(
   throw refused(visibleLine(`backend '${word}' does not exist; ${hint}`));
 }
 
-function explainFixed({ name, mode, server }: ListedBackend & Pick<Chosen, "server">): string {
-  if (server.server === "nginx")
-    return `${name}: nginx takes no orders while it runs. ${NGINX_ADVICE}`;
+/** A backend that the files take out needs no order to stay out. nginx's is waited for. */
+function canBecome(one: Chosen, mode: BackendMode): boolean {
+  if (one.control !== "files" || isMet(one.mode, mode)) return true;
+  return one.place !== undefined && mode !== "drain";
+}
+
+/** True if a backend in the files needs no edit for this mode. */
+export function isMet(found: Chosen["mode"], wanted: BackendMode): boolean {
+  return found === wanted || (found === "maint" && wanted === "drain");
+}
+
+function explainFixed(one: Chosen): string {
+  const { name, mode, server } = one;
+  if (one.place !== undefined) return `${name}: nginx cannot drain. ${adviseEdit(one, "maint")}`;
   if (!server.isRunning) return `${name}: ${server.resource} runs on neither host`;
   const why = mode === "ready" ? "it is in no balancer" : "the files have taken it out";
   return `${name}: ${why}, so only an edit changes it. Then run: lbctl resource deploy`;
 }
 
-/** The groups in which these are the last backends that take new clients and are not down. */
-export function listEmptied(
+/** The edit that gives a backend of nginx this mode, and the command that deploys it. */
+export function adviseEdit({ place = "", server }: Chosen, mode: BackendMode): string {
+  const edit = mode === "ready" ? 'Remove "down" from' : 'Add "down" to';
+  return server.broughtFiles?.some((file) => place.startsWith(`${file}:`))
+    ? `${edit} your checkout's copy of ${place}, and run: lbctl resource deploy --from FOLDER`
+    : `${edit} ${place}, and run: lbctl resource deploy`;
+}
+
+/** Throws if a setting of the server keeps one of them from being taken out without harm. */
+export function refuseObstacles(chosen: readonly Chosen[], mode: BackendMode, isForced: boolean) {
+  for (const { name, obstacle, harm, control, mode: now } of chosen) {
+    if (mode === "ready" || control === "files") continue;
+    const cannot = `nothing was changed: ${name} cannot be taken out`;
+    if (obstacle !== undefined) throw failed(visibleLine(`${cannot}: ${obstacle}`));
+    if (harm === undefined || mode !== "maint" || now === "maint" || isForced) continue;
+    throw failed(visibleLine(`${cannot}: ${harm}; drain it until it is idle, then add --force`));
+  }
+}
+
+/** The groups that lose a backend, each with those that would still get new clients. */
+export function listRemaining(
   groups: readonly ServerGroup[],
   chosen: readonly Chosen[],
   mode: BackendMode,
-): readonly ServerGroup[] {
+) {
   if (mode === "ready") return [];
-  return groups.filter(({ members, server }) => {
-    const modeOf = (one: ListedBackend) =>
-      one.control === "files" ? one.mode : (server.orders[one.name] ?? one.mode ?? "ready");
-    const isChosen = ({ name }: ListedBackend) =>
-      chosen.some((one) => one.name === name && one.server.resource === server.resource);
+  const keys = new Set(chosen.map(({ name, server }) => `${server.resource} ${name}`));
+  return groups.flatMap((group) => {
+    const { members, server } = group;
+    const modeOf = (one: ReportedBackend) => {
+      const ordered = one.control === "files" ? undefined : server.orders[one.name];
+      return (ordered === "ready" ? one.mode : ordered) ?? one.mode ?? "ready";
+    };
+    const isChosen = ({ name, tracks }: ReportedBackend) =>
+      [name, tracks].some((one) => keys.has(`${server.resource} ${one}`));
     // A draining backend still has its sessions, which disabling it would end.
-    const isLost = (one: ListedBackend) =>
-      isChosen(one) && ![mode, "maint"].includes(modeOf(one) ?? "");
-    const serves = (one: ListedBackend) =>
-      !isChosen(one) && modeOf(one) === "ready" && one.health !== "down";
-    return members.some(isLost) && !members.some(serves);
+    const isLost = (one: ReportedBackend) =>
+      isChosen(one) && ![mode, "maint"].includes(modeOf(one));
+    const serves = (one: ReportedBackend) =>
+      !isChosen(one) && modeOf(one) === "ready" && one.health !== "down" && one.weight !== 0;
+    const lost = members.filter(isLost);
+    return lost.length === 0 ? [] : [{ group, lost, left: members.filter(serves) }];
   });
 }

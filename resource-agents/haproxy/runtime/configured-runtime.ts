@@ -9,6 +9,7 @@ import {
   readHaproxyLines,
 } from "../read-config.ts";
 import type { HaproxyServer } from "../server.ts";
+import { listServerLines } from "../server-lines.ts";
 
 const WRITING_ACTION = /^(?:set-map|del-map|add-acl|del-acl)\((.+)\)$/;
 const WRITING_LUA = /\b(?:set_map|del_map|add_acl|del_acl|get_patref)\b/;
@@ -51,7 +52,11 @@ function summarize(lines: readonly ConfigLine[]): ConfiguredRuntime {
     first?.startsWith("lua-load") ? readText(resolve(folder, path)) : [],
   );
   return {
-    servers: new Map(lines.flatMap(listServers)),
+    servers: new Map(
+      listServerLines(lines).flatMap(({ group, names, address }) =>
+        names.map((name) => [`${group}/${name}`, parsePlace(address)] as const),
+      ),
+    ),
     lists: new Map(
       lines.flatMap(({ words }) => listPatternFiles(words)).map(({ file, kind }) => [file, kind]),
     ),
@@ -62,17 +67,6 @@ function summarize(lines: readonly ConfigLine[]): ConfiguredRuntime {
     ),
     restored: listRestored(lines),
   };
-}
-
-function listServers({ words, section }: ConfigLine): (readonly [string, ConfiguredServer])[] {
-  const [keyword, name = "", third = "", fourth = ""] = words;
-  if (section.kind !== "backend" && section.kind !== "listen") return [];
-  if (keyword === "server") return [[`${section.name}/${name}`, parsePlace(third)]];
-  if (keyword !== "server-template") return [];
-  const [, first = "1", last = "0"] = /^(?:(\d{1,5})-)?(\d{1,5})$/.exec(third) ?? [];
-  const place = parsePlace(fourth);
-  const length = Number(last) - Number(first) + 1;
-  return Array.from({ length }, (_, at) => [`${section.name}/${name}${Number(first) + at}`, place]);
 }
 
 function parsePlace(text: string): ConfiguredServer {

@@ -318,7 +318,7 @@ suite("pair: the backends of nginx", function () {
     );
     await refused(site.first, `lbctl backend disable ${MEMBER}:8081`, {
       status: 2,
-      says: ['add "down"'],
+      says: ['Add "down" to /etc/nginx/nginx.conf:7'],
     });
   });
 });

@@ -157,6 +157,11 @@ export function listBackendNotes(
   return noteBackends(own, problem);
 }
 
+/** True if a reload of this server would send requests to a backend that is disabled now. */
+export function hasDisabledBackends({ seen }: Backends, resource: ResourceId): boolean {
+  return Object.values(seen[resource]?.modes ?? {}).includes("maint");
+}
+
 /** The words of `service-watch-skip`; null: this node does not try single backends now. */
 export function listUntriedBackends(agent: AgentState, wallMs: number): readonly string[] | null {
   const now = wallMs - agent.wallAheadMs;

@@ -236,7 +236,7 @@ export function explainNotes(state: AgentState): readonly Finding[] {
     (known?.inspection.resources ?? [])
       .filter(({ resource }) => types.has(resource))
       .flatMap(({ resource, notes = [] }) =>
-        notes.flatMap(({ kind: code, text, fix }) => {
+        notes.flatMap(({ kind: code, text, fix, backends }) => {
           if (code === "edit-refused" || code === "edit-taken-back") {
             return [findingOf(code, { node, resource, text, fix: `on ${node}: ${fix}` })];
           }
@@ -267,7 +267,12 @@ export function explainNotes(state: AgentState): readonly Finding[] {
             ];
           }
           if (code === "backend-down") {
-            const summary = `Backends of ${resource} that are down: ${text}`;
+            const agreeing = hosts.filter(
+              (host) => host.node === node || hasDown(host.known, resource, backends),
+            );
+            if (agreeing[0]?.node !== node) return [];
+            const nodes = agreeing.map((host) => host.node).join(" and ");
+            const summary = `Backends of ${resource} that are down for ${nodes}: ${text}`;
             const whole = `${summary}. To see all: lbctl backend`;
             return [findingOf(code, { node, resource, summary, text: whole })];
           }
@@ -277,4 +282,14 @@ export function explainNotes(state: AgentState): readonly Finding[] {
         }),
       ),
   );
+}
+
+/** True if that host finds the same backends down. */
+function hasDown(
+  known: AgentState["inspections"]["here"],
+  resource: string,
+  backends: readonly string[] | undefined,
+): boolean {
+  const { notes = [] } = known?.inspection.resources.find((one) => one.resource === resource) ?? {};
+  return backends !== undefined && notes.some((note) => note.backends?.join() === backends.join());
 }

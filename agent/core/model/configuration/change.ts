@@ -262,6 +262,7 @@ export const COMMAND = oneOf(
     resource: TEXT,
     names: list(TEXT),
     mode: choice(["ready", "drain", "maint"]),
+    reason: optional(TEXT),
   }),
   // The node writes this cluster.yaml, and restarts its agent with it. A trial changes nothing.
   kind("useClusterFile", {

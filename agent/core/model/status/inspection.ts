@@ -67,6 +67,8 @@ export interface ResourceNote {
     | "renewal-broken"
     | "certificate-pending"
     | "certificate-notice";
+  /** For `backend-down`: the first of their names. */
+  readonly backends?: readonly string[];
   readonly text: string;
   readonly fix: string;
 }
