@@ -73,6 +73,7 @@ export {
 } from "./revision-records.ts";
 export {
   answersOrigins,
+  checksAccess,
   keepsBrought,
   listLeftOfTarget,
   listSparedPaths,

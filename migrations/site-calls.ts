@@ -8,7 +8,13 @@ import type { HostContent, LeftContent } from "../site/plan/content-layout.ts";
 
 /** The answer to `list`. Without `hasLayouts`, a leader of 0.9.0 takes content into a revision. */
 export function withAbilities<List extends object>(list: List): List {
-  return { ...list, hasLayouts: true, hasOrigins: true, keepsBrought: true, runsProbes: true };
+  const since = { hasLayouts: true, hasOrigins: true, keepsBrought: true, runsProbes: true };
+  return { ...list, ...since, checksAccess: true };
+}
+
+/** Whether that host knows the call `checkAccess`, which 0.10.0 lacks too. */
+export function checksAccess(list: object): boolean {
+  return asObject(list)["checksAccess"] === true;
 }
 
 /** Whether the host that has sent this answer to `list` knows the call `origins`. */

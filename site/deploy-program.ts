@@ -9,6 +9,7 @@ import { text } from "node:stream/consumers";
 import { REVISIONS_FOLDER } from "../agent/core/deployment/index.ts";
 import { tuneEngine } from "../agent/shell/engine-settings.ts";
 import {
+  checkRestore,
   RevisionStore,
   restoreAcls,
   restoreRevisions,
@@ -16,6 +17,7 @@ import {
   serveDeployments,
   stageAndSurvey,
   stageAndTest,
+  testStaged,
   toStop,
 } from "./deploy/index.ts";
 
@@ -28,7 +30,7 @@ async function run(): Promise<void> {
   const store = new RevisionStore(join(stateFolder, REVISIONS_FOLDER));
   const closed = [stateFolder, configFolder, runFolder].filter((folder) => folder !== "");
   const host = { node, runFolder, stateFolder, closed };
-  if (mode === "serve") return serveDeployments({ ...host, store, peer });
+  if (mode === "serve") return serveDeployments({ ...host, store, peer, testStaged });
   // A synchronous read fails with EAGAIN once a library has made the descriptor non-blocking.
   const input = await text(process.stdin);
   if (mode === "stage") {
@@ -37,7 +39,8 @@ async function run(): Promise<void> {
     process.stdout.write(await stage(store, host, staging));
   } else if (mode === "acls") process.stdout.write(JSON.stringify(restoreAcls(JSON.parse(input))));
   else if (mode === "restore") {
-    const { revisions, ...folders } = JSON.parse(input);
+    const { revisions, isForced, ...folders } = JSON.parse(input);
+    if (!isForced) await checkRestore(store, revisions, { ...host, ...folders });
     process.stdout.write(
       JSON.stringify(restoreRevisions(store, revisions, { ...host, ...folders })),
     );

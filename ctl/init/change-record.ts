@@ -10,7 +10,7 @@ import { execa } from "execa";
 import { REVISIONS_FOLDER } from "../../agent/core/deployment/index.ts";
 import { type FixStep, hasShape, VALUES } from "../../agent/core/model/index.ts";
 import { parseJson, visibleLine } from "../../base/index.ts";
-import { listFolder, readText } from "../../linux/host-checks/index.ts";
+import { listFolder, readText, statOf } from "../../linux/host-checks/index.ts";
 import { type ChangeRecord, openInitRecord } from "../../migrations/index.ts";
 import {
   copyFormer,
@@ -103,10 +103,7 @@ export async function undoEntry({ paths, terminal }: Session, key: string): Prom
   const entry = readRecord(paths)?.entries.find((one) => one.key === key);
   if (entry === undefined) return;
   const folder = copiesOf(paths, key);
-  const mayRestore =
-    entry.files.length > 0 &&
-    existsSync(join(folder, LISTING)) &&
-    (entry.after === "" || isUntouched(entry));
+  const mayRestore = canRestore(paths, entry);
   // From here on the files differ from `after`, and a repeated undo has to restore them anyway.
   const begun = { ...entry, after: "" };
   if (mayRestore) {
@@ -118,10 +115,8 @@ export async function undoEntry({ paths, terminal }: Session, key: string): Prom
   if (mayRestore) {
     // The other host may be gone, and the files that it has brought the last copies.
     const keptFolder = key === BROUGHT ? join(paths.lib, REMOVED_FOLDER) : null;
-    const whole = { folder, listing: readListing(folder), tops: entry.files };
-    // The server may have written during the join, or after one that was interrupted.
-    const spared = key === BROUGHT ? onFiles(() => listOwnData(paths.lib, whole)) : [];
-    const former = { ...whole, spared };
+    const former = readFormer(paths, entry);
+    const { spared } = former;
     if (spared.length > 0)
       terminal.out(visibleLine(`Left in place, because it may have data: ${namePaths(spared)}`));
     const { isKept, left } = onFiles(() => restoreFormer(former, keptFolder));
@@ -136,6 +131,24 @@ export async function undoEntry({ paths, terminal }: Session, key: string): Prom
   }
   changeRecord(paths, ({ entries }) => ({ entries: entries.filter((one) => one.key !== key) }));
   rmSync(folder, { recursive: true, force: true });
+}
+
+/** True if the undo of a step brings its former files back. */
+export function canRestore(paths: Paths, entry: Entry): boolean {
+  return (
+    entry.files.length > 0 &&
+    existsSync(join(copiesOf(paths, entry.key), LISTING)) &&
+    (entry.after === "" || isUntouched(entry))
+  );
+}
+
+/** The files from before a step, and when they were copied. */
+export function readFormer(paths: Paths, { key, files }: Entry) {
+  const folder = copiesOf(paths, key);
+  const whole = { folder, listing: readListing(folder), tops: files };
+  // The server may have written during the join, or after one that was interrupted.
+  const spared = key === BROUGHT ? onFiles(() => listOwnData(paths.lib, whole)) : [];
+  return { ...whole, spared, copiedAtMs: statOf(join(folder, LISTING))?.mtimeMs ?? 0 };
 }
 
 /** A new folder for the copies of one command on this host. */

@@ -21,6 +21,7 @@ import { listAddresses, listServers } from "./read-pair.ts";
 
 export { REMOVED_FOLDER, saveKeptFiles } from "../commands/cluster/join-cluster.ts";
 export { stopWaiting } from "./await-join.ts";
+export { checkLeaving } from "./check-leaving.ts";
 export { keepSiteIfLast } from "./last-host.ts";
 
 /** Longest wait for a peer that may be leaving too. */

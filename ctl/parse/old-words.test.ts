@@ -8,7 +8,6 @@ suite("command lines of former releases of pcs", () => {
     ["cluster unstandby --all", "node unstandby --all"],
     ["cluster setup --name gates ip1 ip2", "cluster setup gates ip1 ip2"],
     ["cluster setup ip1 ip2 --name=gates --force", "cluster setup gates ip1 ip2 --force"],
-    ["cluster destroy --force", "cluster destroy --yes"],
     ["cluster quorum unblock", "quorum unblock"],
     ["resource --full", "resource config"],
     ["--debug status", "status"],

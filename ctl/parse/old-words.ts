@@ -20,7 +20,6 @@ const FORMS: Readonly<Record<string, Form>> = {
     const words = rest.map((word) => word.replace(/^diff-against=/, "--against="));
     return ["cib", "import", ...words.filter((word) => word !== "--config")];
   },
-  "cluster destroy": (rest) => ["cluster", "destroy", ...rest.map(yesOption)],
   "cluster quorum": (rest) => ["quorum", ...rest],
   "cluster report": (rest) => ["cluster", "report", ...rest.map(overwriteOption)],
   "cluster setup": (rest) => ["cluster", "setup", ...ringWords(setupWords(rest))],
@@ -156,11 +155,6 @@ function propertyWords(verb: "set" | "unset", rest: readonly string[]): readonly
   const isName = (word: string): boolean => !word.startsWith("-");
   const words = verb === "set" ? pairs : pairs.map((word) => (isName(word) ? `${word}=` : word));
   return ["node", "attribute", node, ...words];
-}
-
-/** With pcs, `--force` answers the question. */
-function yesOption(word: string): string {
-  return word === "--force" ? "--yes" : word;
 }
 
 /** pcs 0.9 has `--node NODE` for `node=NODE`. */

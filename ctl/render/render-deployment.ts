@@ -24,6 +24,7 @@ import {
   renderLeftCode,
   renderStaying,
 } from "./render-left-alone.ts";
+import { renderOpening } from "./render-opening.ts";
 import { renderWallTime } from "./wall-time.ts";
 
 /** Changed files that the list of revisions names for each. */
@@ -207,6 +208,11 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
     "The deployment has changed nothing that this rollback takes back.",
     ...renderStaying(staying, id),
   ],
+  wouldOpen: renderOpening,
+  accessUnknown: ({ node, subject }) => [
+    `"${subject}" cannot be read to its end on ${node}, so files in it might become public.`,
+    "To go on all the same, add --force.",
+  ],
   notContent: ({ subject }, id) => [
     `--with-content "${subject}": expected a deployed path outside the configuration.`,
     `See: lbctl resource files ${id}`,
@@ -316,6 +322,11 @@ export function isInputStop({ code }: DeployStop): boolean {
   return INPUT_STOPS.includes(code);
 }
 
+/** True for the refusal to make closed files public. */
+export function isOfAccess({ code }: DeployStop): boolean {
+  return code === "wouldOpen" || code === "accessUnknown";
+}
+
 /** The cause of a stop in one sentence. */
 export function renderCause(stop: DeployStop, id: string): string {
   return visibleLine(wordsOf(stop, id)[0] ?? "");
@@ -337,6 +348,11 @@ export function renderStop(news: DeployNews & { kind: "stopped" }, id: string) {
   }[edit];
   const left = code === undefined ? [] : [renderLeftCode(code.paths, code.revision, id)];
   return visibleLine([cause, ...end, ...left].join(" "));
+}
+
+/** The same for a command that has stopped before it changed anything. */
+export function renderRefusal(stop: DeployStop, id = ""): string {
+  return renderStop({ kind: "stopped", stop, revision: 0, edit: "none" }, id);
 }
 
 /** The drafts of a host, each with the command that brings it back. */

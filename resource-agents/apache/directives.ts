@@ -3,7 +3,9 @@
  * reports which files it includes where, which modules it has and which other conditions hold; here
  * only the lines are read. The effect of conditions on requests is not known.
  */
-import { readText } from "../../linux/host-checks/index.ts";
+import { basename, dirname, join, resolve } from "node:path";
+import { DISK, expandGlob } from "../server-process/expand-glob.ts";
+import type { FileView } from "../server-process/file-access.ts";
 
 /** One file of a configuration: `line` is where the file above it in the list includes it. */
 export interface IncludedFile {
@@ -51,6 +53,14 @@ interface Where {
   readonly open: OpenSection[];
 }
 
+/** What a reader finds out by itself, where the server has reported nothing. */
+interface Unreported {
+  readonly view: FileView;
+  readonly modules: Set<string>;
+  /** Null until the main file is read. */
+  serverRoot: string | null;
+}
+
 interface LogicalLine {
   readonly text: string;
   readonly first: number;
@@ -68,12 +78,27 @@ const SOURCES: ReadonlyMap<string, string> = new Map([
   ["http_core.c", "http_module"],
 ]);
 
+/** Modules that no `LoadModule` names. */
+const BUILT_IN = ["core", "so", "http", "unixd", "version", "log_config", "logio", "watchdog"];
+
 /** Reads the files in the order in which the server does. Those that are gone have no lines. */
 export function readDirectives(
   files: readonly IncludedFile[],
   surroundings: ConfigSurroundings,
 ): Directive[] {
   return files.length === 0 ? [] : new DirectiveReader(files, surroundings).read();
+}
+
+/**
+ * Returns a reader for files that need not be in place, so the server cannot be asked. It follows
+ * `Include` and `LoadModule` itself, and knows no variable of the environment. Give it the main
+ * file first: modules and definitions carry over to the next file, such as a `.htaccess`.
+ */
+export function openViewReader(view: FileView): (path: string) => Directive[] {
+  const modules = new Set(BUILT_IN.map((name) => `${name}_module`));
+  const surroundings = { modules, defines: new Map(), environment: {} };
+  const reader = new DirectiveReader([], surroundings, { view, modules, serverRoot: null });
+  return (path) => reader.readAlone(path);
 }
 
 /** Splits a line as httpd does: at blanks, except inside double or single quotes. */
@@ -104,14 +129,20 @@ export function joinLines(text: string): LogicalLine[] {
 class DirectiveReader {
   readonly #files: readonly IncludedFile[];
   readonly #surroundings: ConfigSurroundings;
+  readonly #unreported: Unreported | undefined;
   readonly #found: Directive[] = [];
   readonly #defines: Map<string, string>;
   readonly #macros = new Map<string, { names: readonly string[]; lines: string[] }>();
   /** The lines of the macro whose definition is being read. */
   #body: string[] | null = null;
 
-  constructor(files: readonly IncludedFile[], surroundings: ConfigSurroundings) {
+  constructor(
+    files: readonly IncludedFile[],
+    surroundings: ConfigSurroundings,
+    unreported?: Unreported,
+  ) {
     this.#files = files;
+    this.#unreported = unreported;
     this.#surroundings = surroundings;
     this.#defines = new Map(surroundings.defines);
   }
@@ -121,12 +152,49 @@ class DirectiveReader {
     return this.#found;
   }
 
+  readAlone(path: string): Directive[] {
+    const unreported = this.#unreported;
+    const folder = dirname(path);
+    // RHEL has the main file in a folder `conf`, and Debian in the server's folder itself.
+    if (unreported?.serverRoot === null) {
+      unreported.serverRoot = basename(folder) === "conf" ? dirname(folder) : folder;
+      this.#found.push({
+        name: "serverroot",
+        args: [unreported.serverRoot],
+        sections: [],
+        place: "",
+      });
+    }
+    this.#include(path, [], 0);
+    return this.#found.splice(0);
+  }
+
+  /** Reads a file, or all files in a folder. */
+  #include(path: string, above: readonly OpenSection[], depth: number): void {
+    const view = this.#unreported?.view;
+    if (view === undefined || depth > DEPTH_MAX) return;
+    const open = [...above];
+    for (const { text, first } of joinLines(view.readText(path)))
+      this.#readLine(text, { place: `${path}:${first}`, open }, depth);
+    for (const name of view.listFolder(path)) this.#include(join(path, name), above, depth + 1);
+  }
+
+  #follow({ name, args: [first = ""] }: Directive, { open }: Where, depth: number): void {
+    const unreported = this.#unreported;
+    if (unreported === undefined) return;
+    if (name === "loadmodule") unreported.modules.add(first);
+    if (name === "serverroot") unreported.serverRoot = first;
+    if (name !== "include" && name !== "includeoptional") return;
+    const { paths } = expandGlob(resolve(unreported.serverRoot ?? "/", first), unreported.view);
+    for (const path of paths) this.#include(path, open, depth + 1);
+  }
+
   #readFile(index: number, above: readonly OpenSection[]): void {
     const file = this.#files[index];
     if (file === undefined) return;
     const open = [...above];
     const children = this.#childrenOf(index);
-    for (const line of joinLines(readText(file.path))) {
+    for (const line of joinLines(DISK.readText(file.path))) {
       this.#readLine(line.text, { place: `${file.path}:${line.first}`, open }, 0);
       for (const child of children) {
         const at = this.#files[child]?.line ?? 0;
@@ -171,7 +239,9 @@ class DirectiveReader {
     const sections = where.open
       .filter(({ isCondition }) => !isCondition)
       .map(({ id, name: sectionName, args: words }) => ({ id, name: sectionName, args: words }));
-    this.#found.push({ name, args, sections, place: where.place });
+    const directive = { name, args, sections, place: where.place };
+    this.#found.push(directive);
+    this.#follow(directive, where, depth);
   }
 
   #openSection(text: string, place: string, isReached: boolean): OpenSection {

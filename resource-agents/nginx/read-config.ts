@@ -16,7 +16,6 @@ import {
   type CertificatePair,
   canOpenFiles,
   type FileStamps,
-  readText,
   stampFile,
   withoutBrackets,
 } from "../../linux/host-checks/index.ts";
@@ -28,7 +27,8 @@ import {
   parseBackend,
   showBackend,
 } from "../../linux/web-checks/index.ts";
-import { expandGlob } from "../server-process/expand-glob.ts";
+import { DISK, expandGlob } from "../server-process/expand-glob.ts";
+import type { FileView } from "../server-process/file-access.ts";
 import { findLocalTarget } from "../server-process/local-applications.ts";
 import {
   joinListeners,
@@ -107,6 +107,7 @@ export interface NginxConfig extends GatheredGroups {
 }
 
 interface Reader {
+  readonly view: FileView;
   readonly prefix: string;
   readonly folder: string;
   readonly files: string[];
@@ -134,6 +135,7 @@ export function readNginxConfig(settings: NginxSettings, build: NginxBuild): Ngi
 /** Reads all directives, with those of the included files in their places. */
 export function readNginxTree(settings: NginxSettings, build: NginxBuild) {
   const reader: Reader = {
+    view: DISK,
     prefix: optionValue(settings.options, "-p") ?? build.prefix,
     folder: dirname(settings.configFile),
     files: [],
@@ -142,6 +144,16 @@ export function readNginxTree(settings: NginxSettings, build: NginxBuild) {
   const ofFiles = readFileTree(settings.configFile, reader, 0);
   const ofOptions = parseNginxConfig(optionValue(settings.options, "-g") ?? "");
   return { ...reader, directives: [...ofOptions, ...ofFiles] };
+}
+
+/** The same for files that need not be in place. */
+export function readNginxFiles(configFile: string, view: FileView): readonly Directive[] {
+  const folder = dirname(configFile);
+  return readFileTree(
+    configFile,
+    { view, prefix: folder, folder, files: [], stamps: new Map() },
+    0,
+  );
 }
 
 /** The places where the server listens for TCP. */
@@ -190,14 +202,15 @@ function readFileTree(path: string, reader: Reader, depth: number): readonly Dir
     reader.files.push(path);
     reader.stamps.set(path, stampFile(path));
   }
-  return parseNginxConfig(readText(path), path).flatMap((each) => splice(each, reader, depth));
+  const directives = parseNginxConfig(reader.view.readText(path), path);
+  return directives.flatMap((each) => splice(each, reader, depth));
 }
 
 /** An include is replaced by what it includes. */
 function splice(directive: Directive, reader: Reader, depth: number): readonly Directive[] {
   const { name, args, block } = directive;
   if (name === "include" && args[0] !== undefined) {
-    const { paths, folders } = expandGlob(resolve(reader.folder, args[0]));
+    const { paths, folders } = expandGlob(resolve(reader.folder, args[0]), reader.view);
     for (const folder of folders) reader.stamps.set(folder, stampFile(folder));
     return paths.flatMap((path) => readFileTree(path, reader, depth + 1));
   }

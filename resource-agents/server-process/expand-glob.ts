@@ -1,8 +1,12 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { listFolder } from "../../linux/host-checks/index.ts";
+import { listFolder, readText } from "../../linux/host-checks/index.ts";
+import type { FileView } from "./file-access.ts";
 
 const MAGIC = /[*?[]/;
+
+/** The files as they are. */
+export const DISK: FileView = { readText, listFolder, exists: existsSync };
 
 /** An expanded pattern: the matching paths, sorted, and the folders that were searched. */
 export interface Expanded {
@@ -14,7 +18,7 @@ export interface Expanded {
  * Expands `*`, `?` and `[...]` in each part of a full path, as glob(3) does: sorted, names with a
  * leading dot left out. A path without any of them stands for itself, whether it is there or not.
  */
-export function expandGlob(pattern: string): Expanded {
+export function expandGlob(pattern: string, view = DISK): Expanded {
   if (!MAGIC.test(pattern)) return { paths: [pattern], folders: [] };
   const folders: string[] = [];
   let paths = ["/"];
@@ -26,12 +30,18 @@ export function expandGlob(pattern: string): Expanded {
     folders.push(...paths);
     const regex = partRegex(part);
     paths = paths.flatMap((path) =>
-      listFolder(path)
+      view
+        .listFolder(path)
         .filter((name) => (part.startsWith(".") || !name.startsWith(".")) && regex.test(name))
         .map((name) => join(path, name)),
     );
   }
-  return { paths: paths.filter((path) => existsSync(path)).sort(), folders };
+  return { paths: paths.filter((path) => view.exists(path)).sort(), folders };
+}
+
+/** Whether one name matches a pattern, also one that begins with a dot. */
+export function matchesGlob(pattern: string, name: string): boolean {
+  return MAGIC.test(pattern) ? partRegex(pattern).test(name) : pattern === name;
 }
 
 function partRegex(part: string): RegExp {

@@ -108,6 +108,7 @@ const SHAPES = {
     object({ resource, from: TEXT, to: TEXT, gone: TEXTS, layout: optional(LAYOUT) }),
     nullable(TEXT),
   ],
+  checkAccess: [object({ resource, from: TEXT, to: TEXT, gone: TEXTS, content: TEXT }), NOTHING],
   packages: [object({ paths: TEXTS }), VALUES],
   served: [OF_RESOURCE, SERVED],
   needs: [OF_RESOURCE, NEEDS],

@@ -36,6 +36,9 @@ import {
   pathsOf,
   type SitePath,
 } from "../../resource-agents/server-process/site-path.ts";
+import { diffConfigurations, toViewChanges } from "../access/changed-view.ts";
+import { isAmong } from "../access/find-opened.ts";
+import { refuseOpening } from "../access/refuse-opening.ts";
 import { readCommonState, recordCommonState, toStored } from "../drift/baseline.ts";
 import { type HostHistory, readMarks } from "../drift/reverted-host.ts";
 import {
@@ -54,6 +57,7 @@ import { Stopped } from "../files/stopped.ts";
 import { readUndated } from "../files/time-of-writing.ts";
 import { openConfigurationTest, type SiteSource } from "../inventory/index.ts";
 import type { ContentLayout, HostContent } from "../plan/content-layout.ts";
+import type { ContentPlan } from "../plan/plan-content.ts";
 import type { AgentLink } from "./agent-link.ts";
 import { writePages } from "./differing-pages.ts";
 import { listUsedPages } from "./ejecting-pages.ts";
@@ -231,6 +235,11 @@ export interface Requests {
   /** Gives the revision `id` another record, after a folder with the same files was handed in. */
   readonly adopt: [Readonly<Record<"resource" | "id" | "brought", string>>, null];
   readonly stage: [Staged & { readonly resource: string }, string | null];
+  /** Throws if the change would make closed files public. `content`: as `Plan` has its digest. */
+  readonly checkAccess: [
+    Omit<Staged, "layout"> & Readonly<Record<"resource" | "content", string>>,
+    null,
+  ];
   readonly packages: [{ readonly paths: readonly string[] }, Record<string, string>];
   readonly served: [{ readonly resource: string }, ServedParts];
   readonly needs: [{ readonly resource: string }, ServerNeeds | null];
@@ -342,6 +351,7 @@ const ANSWERS: {
     const scope = await (await serverOf(host, resource)).readScope(staged.layout);
     return host.testStaged(await host.link.describe(resource), staged, { scope });
   },
+  checkAccess,
   packages: async (_host, { paths }) => findPackages(paths),
   served: async (host, { resource }) => (await serverOf(host, resource)).readServed(),
   needs: async (host, { resource }) => (await serverOf(host, resource)).readNeeds(),
@@ -460,6 +470,32 @@ export async function fetchObjects(host: Host, wanted: readonly string[]): Promi
     }
   }
   store.settle();
+}
+
+async function checkAccess(host: Host, asked: Requests["checkAccess"][0]): Promise<null> {
+  const { store } = host;
+  const described = await host.link.describe(asked.resource);
+  await fetchRevision(host, asked.to);
+  await fetchObjects(host, [asked.content]);
+  const { changes, common } = store.read<ContentPlan>(asked.content);
+  const content = changes[host.node] ?? [];
+  await fetchObjects(host, listContents(content.flatMap(({ to }) => to ?? [])));
+  // This host's process may have ended since its survey, and dropped what it had stored.
+  await fetchRevision(host, asked.from);
+  const [present, list] = [store.readFiles(asked.from), store.readList(asked.resource)];
+  const placeOf = (entry: FileEntry): string => store.pathOf(entry.content);
+  await refuseOpening({
+    name: described.order.agent.type,
+    site: list.site ?? (await (await host.openServer(described, host)).readSource()),
+    changes: [
+      ...diffConfigurations([present, store.readFiles(asked.to)], asked.gone, placeOf),
+      ...toViewChanges(content, placeOf),
+    ],
+    history: { store, list, present, obtain: (all) => isStillStored(fetchObjects(host, all)) },
+    // A joining host has no records. The files that the other one has too are the site's.
+    wasServed: isAmong(list.inForce === 0 ? common : []),
+  });
+  return null;
 }
 
 async function survey(host: Host, asked: Requests["survey"][0]): Promise<Survey> {

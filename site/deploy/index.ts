@@ -4,7 +4,7 @@ export { restoreAcls } from "../files/saved-acls.ts";
 export { scanFiles } from "../files/scan-files.ts";
 export { toStop } from "../files/stopped.ts";
 export { openServer } from "./local-server.ts";
-export { restoreRevisions } from "./restore-revisions.ts";
+export { checkRestore, restoreRevisions } from "./restore-revisions.ts";
 export { saveRevisions } from "./saved-revisions.ts";
 export { serveDeployments } from "./serve-deployments.ts";
 export { stageAndSurvey } from "./staged-survey.ts";

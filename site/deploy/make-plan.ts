@@ -37,6 +37,7 @@ import { withHanded, withinFiles, withRestored } from "../plan/hand-in.ts";
 import { listRevisions, NAMED_MAX } from "../plan/list-revisions.ts";
 import { type PairSurvey, planSite, type SitePlan } from "../plan/plan-site.ts";
 import { isSameEntry } from "../plan/three-way.ts";
+import { checkOpening } from "./check-opening.ts";
 import { chooseRestored } from "./choose-restored.ts";
 import {
   ask,
@@ -570,6 +571,7 @@ async function check(
   const stops = read.filter(({ code }) => newRoots.length === 0 || code !== "lacksFile");
   refuse(stops);
   refuseConflicts(given);
+  await checkOpening(host, plan, { ...given, staying: given.site.content.pages });
   const { unseen, down, failed } = await tryAhead(host, plan, given.begun);
   refuse(down);
   // The test may miss the new roots. It is repeated once they are included.

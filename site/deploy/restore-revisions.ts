@@ -9,7 +9,7 @@ import {
   type FileScope,
   OPEN_DEPLOYMENT,
 } from "../../agent/core/deployment/index.ts";
-import { isWithin, listParents, parseJson } from "../../base/index.ts";
+import { isWithin, listParents, nameFirst, parseJson, visibleLine } from "../../base/index.ts";
 import {
   openDeployment,
   openSavedSites,
@@ -19,6 +19,9 @@ import {
   separateContent,
 } from "../../migrations/index.ts";
 import { withRole } from "../../resource-agents/server-process/site-path.ts";
+import { diffConfigurations, toViewChanges } from "../access/changed-view.ts";
+import { isAmong } from "../access/find-opened.ts";
+import { readOwnHistory, refuseOpening } from "../access/refuse-opening.ts";
 import { withRenewals } from "../certificates/renewals.ts";
 import { type CommonState, readCommonState, recordCommonState } from "../drift/baseline.ts";
 import { checkContent, locateContent, putContent, scanContent } from "../files/content-files.ts";
@@ -38,6 +41,9 @@ import { lacksWhole } from "../plan/written-files.ts";
 import type { SavedContent } from "./saved-revisions.ts";
 import { describeContent, NO_HINTS, readScope } from "./site-scope.ts";
 
+/** Files that are named in one line. */
+const NAMED_MAX = 20;
+
 /** The host that is restored. */
 export interface RestoredHost {
   readonly stateFolder: string;
@@ -50,7 +56,7 @@ export interface RestoredHost {
 }
 
 export interface Restored {
-  /** One for each site. */
+  /** What has become of each site. */
   readonly lines: readonly string[];
   /** The files outside the configuration that stay, although the backup has other versions. */
   readonly differing: readonly string[];
@@ -60,14 +66,47 @@ export interface Restored {
 export function restoreRevisions(store: RevisionStore, text: string, host: RestoredHost): Restored {
   const saved = requireOpened(openSavedSites("the backup's list of sites", parseJson(text)));
   requireRecordsWritable(store, saved, host);
-  const sites = saved.map((one) => ({ ...one, differing: restoreSite(store, one, host) }));
-  const lines = sites.map(({ resource, revision: { number }, differing }) => {
+  const sites = saved.map((one) => ({ ...one, ...restoreSite(store, one, host) }));
+  const name = (head: string, paths: readonly string[]): readonly string[] =>
+    paths.length === 0 ? [] : [visibleLine(`${head}: ${nameFirst(paths, NAMED_MAX)}`)];
+  const lines = sites.flatMap(({ resource, revision: { number }, differing, added, extra }) => {
     const origin = number === 0 ? "the backup" : `revision ${number}`;
-    return differing.length === 0
-      ? `The files of ${resource} are those of ${origin}`
-      : `The configuration of ${resource} is that of ${origin}`;
+    return [
+      differing.length + extra.length === 0
+        ? `The files of ${resource} are those of ${origin}`
+        : `The configuration of ${resource} is that of ${origin}`,
+      ...name("These files were missing on this host, and are back", added),
+      ...name("These files are not in the backup, and stay", extra),
+    ];
   });
   return { lines, differing: sites.flatMap(({ differing }) => differing) };
+}
+
+/**
+ * Throws if the restore would make closed files of this host public. `names` has the type of each
+ * server's agent, by resource.
+ */
+export async function checkRestore(
+  store: RevisionStore,
+  text: string,
+  host: RestoredHost & { readonly names: Readonly<Record<string, string>> },
+): Promise<void> {
+  const placeOfEntry = ({ content }: FileEntry): string => store.pathOf(content);
+  const sites = requireOpened(openSavedSites("the backup's list of sites", parseJson(text)));
+  requireRecordsWritable(store, sites, host);
+  for (const saved of sites) {
+    const { files, found, content, changes } = planSite(store, saved, host);
+    await refuseOpening({
+      name: host.names[saved.resource] ?? "",
+      site: saved.content?.site ?? store.readList(saved.resource).site ?? content.site,
+      changes: [
+        ...diffConfigurations([found, files], [], placeOfEntry),
+        ...toViewChanges(changes, placeOfEntry),
+      ],
+      history: readOwnHistory(host.stateFolder, saved.resource),
+      wasServed: isAmong([...content.files, ...content.data]),
+    });
+  }
 }
 
 /** Throws before any file is written if one of the records has a newer format. */
@@ -83,16 +122,11 @@ function requireRecordsWritable(
   }
 }
 
-function restoreSite(
-  store: RevisionStore,
-  saved: SavedSite,
-  host: RestoredHost,
-): readonly string[] {
-  const { resource, revision } = saved;
-  const { stateFolder, closed, keptFolder, offeredFolder } = host;
+/** What the restore of one site would write. It changes only the store. */
+function planSite(store: RevisionStore, saved: SavedSite, { closed }: RestoredHost) {
   for (const one of saved.objects) store.addBytes(gunzipSync(Buffer.from(one, "base64")));
   store.settle();
-  const all = store.readFiles(revision.files);
+  const all = store.readFiles(saved.revision.files);
   const {
     scope,
     files: stored,
@@ -105,8 +139,16 @@ function restoreSite(
   };
   const files = withoutLostAcls(withRenewals(store, scope, stored));
   const singles = files.flatMap(({ path, isSingle }) => (isSingle ? path : []));
-  checkPutting({ scope, files }, scanFiles(scope, singles).files);
-  const { layout, changes, staying } = planContent(content, { scope, files, closed });
+  const found = scanFiles(scope, singles).files;
+  checkPutting({ scope, files }, found);
+  return { scope, files, found, content, ...planContent(content, { scope, files, closed }) };
+}
+
+function restoreSite(store: RevisionStore, saved: SavedSite, host: RestoredHost) {
+  const { resource, revision } = saved;
+  const { stateFolder, keptFolder, offeredFolder } = host;
+  const { scope, files, content, layout, changes, staying, extra } = planSite(store, saved, host);
+  const hadSite = store.readList(resource).inForce !== 0;
   const locate = locateContent(layout);
   const offered = staying.map((one) => {
     const from = one.kind === "file" ? placeOf(store.pathOf(one.content)) : "";
@@ -137,7 +179,13 @@ function restoreSite(
   recordCommonState(stateFolder, resource, [...files, ...shared], forgotten);
   // A deployment that a lost agent left open must not be taken back over these files.
   store.writeOpen(null);
-  return staying.map(({ path }) => path);
+  const added = changes.flatMap(({ path, from, to }) =>
+    from || to?.kind === "folder" ? [] : path,
+  );
+  return {
+    differing: staying.map(({ path }) => path),
+    ...(hadSite ? { added, extra } : { added: [], extra: [] }),
+  };
 }
 
 /**
@@ -152,7 +200,10 @@ function listOtherBases({ common }: CommonState, { layout, files, data }: SavedC
   });
 }
 
-/** `staying`: the backup's versions of the files that the host keeps, except for known data. */
+/**
+ * `staying`: the backup's versions of the files that the host keeps, except for known data.
+ * `extra`: the host's files that the backup lacks.
+ */
 function planContent(
   saved: SavedContent,
   given: { scope: FileScope; files: readonly FileEntry[]; closed: readonly string[] },
@@ -168,9 +219,9 @@ function planContent(
   const unlisted = [...scan.unlisted, ...configured];
   const isFree = ({ path }: FileEntry): boolean =>
     ![...scan.unlisted, ...scan.unsafe].some((one) => isWithin(path, one));
-  const isInData = ({ path }: FileEntry): boolean => listParents(path).some((one) => data.has(one));
+  const isInData = (path: string): boolean => listParents(path).some((one) => data.has(one));
   const pages = saved.files.filter((one) => isContent(one) && isFree(one));
-  const seeds = [...saved.files.filter(isInData), ...saved.data];
+  const seeds = [...saved.files.filter(({ path }) => isInData(path)), ...saved.data];
   const wanted = byPath([
     // A journal is of use only with the database that it was saved with.
     ...pages.filter(({ path }) => present.has(path) || lacksWhole(onHost, path)),
@@ -199,7 +250,8 @@ function planContent(
     if (from === null || to === null || to.kind === "folder" || made.has(path)) return [];
     return (from.kind === to.kind && from.content === to.content) || isKnownData(path) ? [] : to;
   });
-  return { layout, changes, staying };
+  const extra = used.flatMap(({ path }) => (wanted.has(path) || isInData(path) ? [] : path));
+  return { layout, changes, staying, extra };
 }
 
 /** The saved scope has the data folders of another time, or of another host. */

@@ -42,7 +42,6 @@ import { Leader } from "./leader-steps.ts";
 import { openServer } from "./local-server.ts";
 import { isRunningAlready, listOwnChanges, makePlan } from "./make-plan.ts";
 import { findNewerWork, IDLE_MS, refuseDeployments } from "./refuse-deployments.ts";
-import { testStaged } from "./staged-test.ts";
 
 const RETRY_MS = 5000;
 const POLL_MS = 100;
@@ -62,10 +61,10 @@ interface Client {
 }
 
 /** Serves until the agent ends this process. */
-export function serveDeployments(given: Omit<Host, "link" | "openServer" | "testStaged">): void {
+export function serveDeployments(given: Omit<Host, "link" | "openServer">): void {
   const link = new AgentLink<PeerCall>(given, DEPLOY_CALL_CHECKS);
   const problem = findNewerWork(given.store);
-  if (problem === null) new DeploymentDriver({ ...given, openServer, testStaged, link }).begin();
+  if (problem === null) new DeploymentDriver({ ...given, openServer, link }).begin();
   else refuseDeployments(link, { code: "failed", node: given.node, subject: problem });
 }
 

@@ -133,15 +133,8 @@ function isShared(place: string, mounts: readonly string[]): boolean {
   return mounts.some((mount) => isWithin(place, mount));
 }
 
-/**
- * Makes the files as they were. It can be repeated. What it replaces is kept in `keptFolder`, if
- * there is one. `left`: files that stay, because they were being written when they were copied.
- */
-export function restoreFormer(
-  { tops, listing, folder, spared = [] }: Former,
-  keptFolder: string | null,
-  mounts = listSharedMounts(),
-): { readonly isKept: boolean; readonly left: readonly string[] } {
+/** The paths that go back. `left`: files that were being written when they were copied. */
+function planFormer({ tops, listing, folder, spared = [] }: Former, mounts: readonly string[]) {
   const outer = new Map(listOutermost(tops).map((top) => [top, top]));
   const locate = openLocator((path) => findInnermost(outer, path), placeOfName);
   const now = listFiles(tops, mounts);
@@ -152,7 +145,29 @@ export function restoreFormer(
     return !staying.has(path) && place !== null && !isShared(place, mounts);
   });
   const left = due.filter((path) => toEntry(path, listing).some((one) => !hasCopy(folder, one)));
-  const changed = due.filter((path) => !left.includes(path));
+  return { locate, now, left, changed: due.filter((path) => !left.includes(path)) };
+}
+
+/** What `restoreFormer` would change. */
+export function listFormerChanges(former: Former) {
+  const { now, changed } = planFormer(former, listSharedMounts());
+  return changed.map((path) => {
+    const [from = null, to = null] = [now, former.listing].map((one) => toEntry(path, one)[0]);
+    return { path, from, to };
+  });
+}
+
+/**
+ * Makes the files as they were. It can be repeated. What it replaces is kept in `keptFolder`, if
+ * there is one. `left`: files that stay, because they were being written when they were copied.
+ */
+export function restoreFormer(
+  former: Former,
+  keptFolder: string | null,
+  mounts = listSharedMounts(),
+): { readonly isKept: boolean; readonly left: readonly string[] } {
+  const { listing, folder } = former;
+  const { locate, now, left, changed } = planFormer(former, mounts);
   const labels = readLabels(changed.map((path) => folder + path));
   const written = changed
     .flatMap((path) => toEntry(path, listing))

@@ -24,6 +24,8 @@ export type StopCode =
   | "otherEdit"
   | "laterEdit"
   | "onlyContent"
+  | "wouldOpen"
+  | "accessUnknown"
   | "notContent"
   | "behind"
   | "busy"
@@ -79,7 +81,9 @@ export interface DeployStop {
   readonly copy?: string;
   /** The answer of the host that serves, and that of the new revision. */
   readonly answers?: readonly [before: string, after: string];
-  /** For `onlyContent`, the files that the rollback would leave. */
+  /** For `wouldOpen`, the first files that would become public. `detail` counts all. */
+  readonly opened?: readonly string[];
+  /** For that and for `onlyContent`, the files that the rollback would leave. */
   readonly staying?: readonly StayingFiles[];
 }
 

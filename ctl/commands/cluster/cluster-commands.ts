@@ -183,7 +183,7 @@ export const CLUSTER_COMMAND: CommandSpec = {
       name: "destroy",
       summary: "stop the cluster, permanently remove it from this host, and undo init or join",
       options: [
-        ["--force", "the same as --yes"],
+        ["--force", "as --yes, and go on although closed files become public"],
         ALL,
         ["--yes", "do not ask for confirmation, even if resources would stop"],
         ["--plan", "show what would be stopped, undone and removed, and change nothing"],
@@ -355,6 +355,7 @@ async function destroy(call: Call): Promise<void> {
   const { paths, terminal } = call;
   requireRoot("destroy the cluster");
   const prepared = await import("../../init/undo-init.ts");
+  if (!call.has("force")) await prepared.checkLeaving(call);
   if (call.has("plan")) {
     const { lines } = await prepared.foreseeLeaving(call);
     const removal = `remove the cluster's files from ${paths.etc} and ${paths.lib}`;
@@ -369,7 +370,7 @@ async function destroy(call: Call): Promise<void> {
     terminal.out([title, ...steps.map((step) => `  ${step}`), ...lines].join("\n"));
     return;
   }
-  const isAgreed = call.has("yes");
+  const isAgreed = call.has("yes") || call.has("force");
   const question = "This permanently removes the cluster from this host. Continue? [y/N] ";
   if (!isAgreed && terminal.ask !== undefined && !(await terminal.ask(question))) {
     throw failed("not done: nothing was removed");
@@ -380,7 +381,7 @@ async function destroy(call: Call): Promise<void> {
   const isForAll = call.has("all");
   if (isForAll) {
     if (isAnswering) await announceStop(call, true);
-    await onPeer(call, "destroy");
+    await onPeer(call, call.has("force") ? "destroy --force" : "destroy");
   }
   // With `--all` the peer is already gone and the stop was announced: no further question.
   const how = isForAll ? { all: true } : isAgreed ? { yes: true } : {};

@@ -8,7 +8,7 @@ import { type ClusterTexts, sealRecord } from "../../../agent/wire/index.ts";
 import { type BackupGap, isObject, isWithin, parseJson, visibleLine } from "../../../base/index.ts";
 import { failed } from "../../ctl-error.ts";
 import { replaceFile } from "../../host/cluster-texts.ts";
-import { renderCause } from "../../render/render-deployment.ts";
+import { isOfAccess, renderCause, renderRefusal } from "../../render/render-deployment.ts";
 
 export const KIND = "lb-cluster-backup";
 export const SECRET_MODE = 0o600;
@@ -99,6 +99,7 @@ export function runDeployer(words: readonly string[], input: string): string {
   const ended = execaSync(process.execPath, [program, ...words], options);
   if (!ended.failed) return ended.stdout;
   const stop = parseJson(ended.stderr ?? "");
+  if (isObject(stop) && isOfAccess(Object(stop))) throw failed(renderRefusal(Object(stop)));
   const why = isObject(stop)
     ? renderCause(Object(stop), "")
     : ended.stderr?.trim() || ended.shortMessage;

@@ -8,7 +8,14 @@ import {
   nextVersion,
   parseCib,
 } from "../../../agent/core/configuration/index.ts";
-import { type Cib, hasShape, NO_NOTES, object, TEXT } from "../../../agent/core/model/index.ts";
+import {
+  type Cib,
+  hasShape,
+  listPrimitives,
+  NO_NOTES,
+  object,
+  TEXT,
+} from "../../../agent/core/model/index.ts";
 import {
   CIB_FILE,
   GENERATIONS_MAX,
@@ -146,6 +153,8 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
     revisions,
     keptFolder,
     offeredFolder,
+    names: Object.fromEntries(listPrimitives(cib).map(({ id, agent }) => [id, agent.type])),
+    isForced: session.has("force"),
   });
   for (const line of lines) terminal.out(line);
   const left = restoreAcls(paths.lib, { gaps, acls });
@@ -185,7 +194,10 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
 
 async function restoreFiles(
   lib: string,
-  given: Readonly<Record<"revisions" | "keptFolder" | "offeredFolder", string>>,
+  given: Readonly<Record<"revisions" | "keptFolder" | "offeredFolder", string>> & {
+    readonly names: Readonly<Record<string, string>>;
+    readonly isForced: boolean;
+  },
 ): Promise<Readonly<Record<"lines" | "differing", readonly string[]>>> {
   if (given.revisions === "") return { lines: [], differing: [] };
   const step = `Restoring the files: ${(given.revisions.length / 1e6).toFixed(1)} MB of the backup`;

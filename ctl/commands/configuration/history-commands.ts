@@ -34,7 +34,11 @@ export const HISTORY_COMMANDS: readonly CommandSpec[] = [
       ["--local", "accepted: a backup is always restored on this host only"],
       ["--start", "for a backup: enable and start lb-agent; the default on an empty host"],
       ["--files-only", "for a backup: neither start nor enable lb-agent"],
-      ["--force", "for a backup: go on although the firewall admits more than the saved host's"],
+      [
+        "--force",
+        "for a backup: go on although closed files become public, or the firewall admits more " +
+          "than the saved host's",
+      ],
       WAIT,
     ],
     progress: "Restoring",

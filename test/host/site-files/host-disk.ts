@@ -2,13 +2,21 @@
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { type Folder, isConfiguration, renderConfig, type Site, USER_IDS } from "./random-site.ts";
+import {
+  type Folder,
+  isConfiguration,
+  renderConfig,
+  type Site,
+  STOCK_SITE,
+  USER_IDS,
+} from "./random-site.ts";
 import type { Write } from "./random-steps.ts";
 
 /** Only the root of a host has this file. */
 export const HOST_MARK = "/is-a-test-host";
 /** The folder that both hosts have in common. */
 export const SHARED = "/shared";
+export const CHECKOUT = `${SHARED}/checkout`;
 export const STATE_FOLDER = "/var/lib/lb-cluster";
 
 const TOPS = ["/etc", "/opt", "/srv", "/usr/local", "/var"];
@@ -41,18 +49,19 @@ export function reinstall(site: Site): void {
   const users = Object.entries(USER_IDS).filter(([name]) => name !== "dynamic");
   put("/etc/passwd", users.map(([name, id]) => `${name}:x:${id}:${id}::/:/bin/sh\n`).join(""));
   put("/etc/group", users.map(([name, id]) => `${name}:x:${id}:\n`).join(""));
-  if (site.server === "nginx") put(site.configs[0], "events {}\n");
+  if (site.server === "nginx") put(site.configs[0], site.hasRules ? STOCK_SITE : "events {}\n");
   for (const folder of site.systemdFolders) makeFolder(folder);
   if (site.user === "dynamic") fs.symlinkSync("private/shop", "/var/lib/shop");
 }
 
 /** Makes the site of the first host. Each file has version 0. */
 export function putSite(site: Site): void {
+  fs.rmSync(CHECKOUT, { recursive: true, force: true });
   for (const folder of site.folders) makeFolder(folder);
   if (site.hasReleases) switchRelease(site, 1);
   for (const path of site.configs) put(path, "");
   const pages = ["index.html", "about.html"].map((name) => `${site.root}/${name}`);
-  for (const path of [...site.configs, ...pages, ...site.files]) {
+  for (const path of new Set([...site.configs, ...site.tracked, ...pages, ...site.files])) {
     const user = site.files.includes(path) ? site.user : site.pages.owner;
     write(site, { host: "ip1", how: "rewrites", path, user, version: 0 });
   }
@@ -84,7 +93,7 @@ export function write(site: Site, given: Write): Written | null {
   }
   const isConfig = isConfiguration(site, path);
   const head = path.endsWith(".db") ? SQLITE_HEADER : `${path}\n`;
-  const start = isConfig ? renderConfig(site, path) : head;
+  const start = isConfig ? renderConfig(site, path) + editRules(before ?? "", given) : head;
   const line = isConfig ? `keepalive_requests ${version};\n` : `v${version}\n`;
   const after = `${how === "appends" ? (before ?? start) : start}${line}`;
   if (how === "replaces") fs.rmSync(path, { force: true });
@@ -92,6 +101,13 @@ export function write(site: Site, given: Write): Written | null {
   if (!isConfig && (before === null || how === "replaces"))
     fs.chownSync(path, USER_IDS[user], USER_IDS[user]);
   return { write: given, path, before, after };
+}
+
+/** The access rules of a file, with the one that this write adds or removes. */
+export function editRules(text: string, { rule }: Pick<Write, "rule">): string {
+  const start = `location /${rule?.folder}/ `;
+  const others = (text.match(/^location .*\n/gm) ?? []).filter((line) => !line.startsWith(start));
+  return others.join("") + (rule?.lines ? `${start}{ ${rule.lines} }\n` : "");
 }
 
 export function put(path: string, text: string): void {

@@ -4,6 +4,7 @@
  * so that a seed does not depend on a race within one step.
  */
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
 import { hostname } from "node:os";
 import { createInterface } from "node:readline";
 import * as disk from "./host-disk.ts";
@@ -61,8 +62,10 @@ export class TestHost {
     disk.switchRelease(this.#own().site, number);
   }
 
-  put(path: string, text: string): void {
-    disk.put(path, text);
+  /** Null removes the file. */
+  put(path: string, text: string | null): void {
+    if (text === null) rmSync(path, { force: true });
+    else disk.put(path, text);
   }
 
   restartServer(): void {

@@ -17,6 +17,11 @@ export const PROPERTIES = {
   "way-back": "the printed command brings back what a bare --with-content has replaced",
   arrives: "a deployment brings the configuration, the pages and the release to the other host",
   "goes-back": "a rollback or a restore brings the former configuration back",
+  closed:
+    "a stranger never gets a file that was closed ever since it was written, unless the " +
+    "operator's own edit has opened it",
+  public: "no command is refused for a file that strangers have got from both hosts",
+  undone: "no command puts an older version in place of one written on a host, unless asked to",
   pairing: "no rollback brings what a host had before it got the site",
   unasked: "after a deployment that changed nothing, a rollback without a number undoes no other",
   ends: "each command ends, and one that nothing disturbs succeeds",

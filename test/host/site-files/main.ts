@@ -10,12 +10,15 @@ import { parseSeeds, renderPlayed, SeedSearch } from "./search-seeds.ts";
 
 const FRESH_COUNT = 2000;
 
-const first = randomInt(1000, 1_000_000_000);
+/** Half of them are from each side of the limit at which sites get access rules. */
+const fresh = [randomInt(1000, 900_000_000), randomInt(1_000_001_000, 2_000_000_000)]
+  .map((first) => `${first}-${first + FRESH_COUNT / 2 - 1}`)
+  .join(",");
 const { values } = parseArgs({
   options: {
     seeds: {
       type: "string",
-      default: process.env["SEEDS"] ?? `${first}-${first + FRESH_COUNT - 1}`,
+      default: process.env["SEEDS"] ?? fresh,
     },
     explain: { type: "string", default: "3" },
     verbose: { type: "boolean", default: false },

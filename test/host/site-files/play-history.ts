@@ -1,6 +1,7 @@
 /** Plays the steps of a history on a pair, as an operator would, and has each command judged. */
-import { SHARED, type Snapshot, type Written } from "./host-disk.ts";
+import { CHECKOUT, editRules, SHARED, type Snapshot, type Written } from "./host-disk.ts";
 import type { HostPair } from "./host-pair.ts";
+import { EditJudge } from "./judge-edits.ts";
 import {
   type Change,
   type Effect,
@@ -9,10 +10,12 @@ import {
   renderEntry,
   type Violation,
 } from "./judge-files.ts";
+import { StrangerJudge } from "./judge-strangers.ts";
 import type { Printed } from "./product-adapter.ts";
-import type { Site } from "./random-site.ts";
+import { RULES_FILE, type Site } from "./random-site.ts";
 import {
   type Circumstances,
+  type Commit,
   type Deploy,
   HOSTS,
   type Host,
@@ -24,6 +27,7 @@ import {
 } from "./random-steps.ts";
 
 const BACKUP = `${SHARED}/backup`;
+const WOULD_OPEN = /This would make \d+ files? public/;
 const WAY_BACK = /^To undo this rollback: lbctl (.*)$/m;
 
 export interface Played {
@@ -62,6 +66,12 @@ class Player {
   readonly #pair: HostPair;
   readonly #site: Site;
   readonly #judge: FileJudge;
+  readonly #strangers: StrangerJudge;
+  readonly #edits = new EditJudge();
+  /** The texts in the checkout, by their paths on a host. */
+  readonly #checkout = new Map<string, string>();
+  /** True if a file of the checkout was edited on a host, and may stand in a command's way. */
+  #hasEdits = false;
   /** The hosts that are in the cluster and have got the site. */
   readonly #members = new Set<Host>(["ip1"]);
   /** The setup of each revision whose number was printed. */
@@ -80,13 +90,18 @@ class Player {
     this.#pair = pair;
     this.#site = site;
     this.#judge = new FileJudge(site);
+    this.#strangers = new StrangerJudge(site);
   }
 
   /** A step that makes no sense after the earlier ones is left out. */
   async take(step: Step): Promise<void> {
     const { host } = step;
     const isWhole = this.#members.size === 2;
-    if (step.kind === "write") await this.#write(step);
+    if (step.kind === "write") {
+      await this.#write(step);
+      this.#hasEdits ||= this.#site.tracked.includes(step.path);
+    } else if (step.kind === "commit" && isWhole) await this.#commit(step);
+    else if (step.kind === "from" && isWhole) await this.#deployFolder(step);
     else if (step.kind === "deploy" && isWhole) await this.#deploy(step);
     else if (step.kind === "rollback" && isWhole) await this.#rollback(step);
     else if (step.kind === "join" && !isWhole && this.#members.has(host)) await this.#join(step);
@@ -96,6 +111,7 @@ class Player {
       const outcome = await this.#lbctl(calmly(host), "cluster destroy --yes");
       this.#judgeVersions(outcome);
       this.#expectSuccess(outcome);
+      if (outcome.status !== 0) this.#members.add(host);
     } else if (step.kind === "reinstall") {
       this.trace.push({ line: `${host} is lost, and installed again` });
       this.#members.delete(host);
@@ -108,9 +124,57 @@ class Player {
     const written = await this.#pair.call(write.host, "write", write);
     if (written === null) return null;
     this.trace.push({ line: renderWrite(write) });
-    this.#judge.note(written);
-    this.#recent.push(written);
+    this.#note(written);
+    if (write.path === RULES_FILE)
+      this.#strangers.noteEdit(written.before ?? "", written.after ?? "");
+    await this.#look();
     return written;
+  }
+
+  #note(written: Written): void {
+    this.#judge.note(written);
+    this.#edits.note(written);
+    this.#recent.push(written);
+  }
+
+  async #look(): Promise<void> {
+    if (this.#site.hasRules) this.#strangers.look(await this.#pair.callBoth("snapshot"));
+  }
+
+  async #commit({ host, path, how, version }: Commit): Promise<void> {
+    const former = this.#checkout.get(path);
+    const live = (await this.#pair.call(host, "snapshot"))[path]?.text;
+    const start = how === "copies" ? live : (former ?? live);
+    if (start === undefined) return;
+    if (start === live) this.#edits.noteCommitted(path, live);
+    const edited = `${editRules(start, {})}keepalive_requests ${version};\n`;
+    const text = { copies: start, edits: edited, removes: null }[how];
+    const what = how === "copies" ? `copies from ${host}` : how;
+    this.trace.push({
+      line: `the checkout ${what} ${path}${how === "edits" ? ` (v${version})` : ""}`,
+    });
+    if (text === null) this.#checkout.delete(path);
+    else this.#checkout.set(path, text);
+    await this.#pair.call(host, "put", CHECKOUT + path, text);
+  }
+
+  async #deployFolder(step: Circumstances & { readonly prunes: boolean }): Promise<void> {
+    const options = `--from ${CHECKOUT} --yes${step.prunes ? " --prune" : ""}`;
+    const outcome = await this.#lbctl(step, `resource deploy web ${options}`);
+    this.#judgeVersions(outcome);
+    this.#judgeEdits(outcome, false);
+    const isDone = this.#noteRevision(outcome, this.#setupOf(outcome.after[step.host]));
+    if (isDone) this.checked.push("a folder is deployed");
+    if (/would undo an edit/.test(outcome.output)) this.checked.push("a folder meets an edit");
+    if (outcome.isDisturbed) this.#attempted.clear();
+    else if (!isDone) this.#attempted.add(step.host);
+    if (isDone || outcome.isDisturbed) [this.#former, this.#recent] = [null, []];
+  }
+
+  /** A deployment that fails takes the edit back that it was to load, and keeps it as a draft. */
+  #judgeEdits(outcome: Outcome, isRollback: boolean): void {
+    if (outcome.isDisturbed || /was taken back/.test(outcome.output)) return;
+    this.violations.push(...this.#edits.judge(outcome, isRollback));
   }
 
   async #join(step: Circumstances): Promise<void> {
@@ -125,6 +189,7 @@ class Player {
     if (outcome.written.length === 0) this.#expectSuccess(outcome);
     if (outcome.status === 0) this.#members.add(joiner);
     this.#attempted.clear();
+    this.#strangers.forgetSettled();
     this.#former = null;
   }
 
@@ -142,8 +207,10 @@ class Player {
     const pages: Written[] = [];
     for (const page of step.pages)
       pages.push(...[await this.#write(page)].flatMap((one) => one ?? []));
+    for (const secret of step.secrets ?? []) await this.#write(secret);
     const outcome = await this.#lbctl(step, "resource deploy web --yes");
     this.#judgeVersions(outcome);
+    this.#judgeEdits(outcome, false);
     const { before, after, written, isDisturbed } = outcome;
     const setup = this.#setupOf(before[host]);
     if (isCalm && !isDisturbed && written.length === 0) {
@@ -175,6 +242,8 @@ class Player {
       if (text === undefined || own === text || own === now[otherOf(host)][path]?.text) continue;
       this.trace.push({ line: `${host}: root takes the edit of ${path} back` });
       await this.#pair.call(host, "put", path, text);
+      if (path === RULES_FILE) this.#strangers.noteEdit(own ?? "", text);
+      await this.#look();
     }
   }
 
@@ -201,7 +270,9 @@ class Player {
       this.#judge.setTakenBack(replaced, true);
     } else this.#refuse("rollback", changes);
     this.#judgeVersions(outcome);
-    if (wanted !== null && this.#isCalm(before) && !isDisturbed && written.length === 0) {
+    if (step.form === "plain") this.#judgeEdits(outcome, true);
+    const isHindered = isDisturbed || written.length > 0 || WOULD_OPEN.test(outcome.output);
+    if (wanted !== null && this.#isCalm(before) && !isHindered) {
       if (this.#differ(wanted, before.ip1).length > 0) this.checked.push("a rollback goes back");
       for (const host of HOSTS)
         this.#expect("goes-back", host, this.#differ(wanted, after[host]), { wanted, after });
@@ -228,6 +299,7 @@ class Player {
     }
     const outcome = await this.#lbctl(calmly(host), `${line} --yes`);
     const { after } = outcome;
+    if (WOULD_OPEN.test(outcome.output)) return;
     this.checked.push("a way back is taken");
     this.#judge.setTakenBack(replaced, false);
     this.#judgeVersions(outcome);
@@ -259,6 +331,8 @@ class Player {
     );
     this.#judgeVersions(outcome);
     const [wanted, { after }] = [this.#backup ?? {}, outcome];
+    if (WOULD_OPEN.test(outcome.output)) return;
+    this.#strangers.forgetSettled();
     this.checked.push("a backup is restored");
     this.#expect("goes-back", host, this.#differ(wanted, after[host]), { wanted, after });
     await this.#pair.call(host, "restartServer");
@@ -289,11 +363,14 @@ class Player {
     this.trace.push({ line, output: printed.output });
     for (const one of written) {
       this.trace.push({ line: `  meanwhile ${renderWrite(one.write)}` });
-      this.#judge.note(one);
-      this.#recent.push(one);
+      this.#note(one);
     }
     if (isDisturbed) this.checked.push(`a fault strikes: ${fault?.kind}`);
-    return { ...printed, before, after: await pair.callBoth("snapshot"), written, isDisturbed };
+    const after = await pair.callBoth("snapshot");
+    if (WOULD_OPEN.test(printed.output)) this.checked.push("a command would open a file");
+    const editor = title.includes("resource deploy") ? around.host : null;
+    this.violations.push(...this.#strangers.judge(after, printed.output, editor));
+    return { ...printed, before, after, written, isDisturbed };
   }
 
   /** True if the command has made a revision. */
@@ -303,13 +380,14 @@ class Player {
     this.#revisions.set(Number(number), setup);
     this.#isInStep = true;
     this.#attempted.clear();
+    this.#edits.noteRevision();
     return true;
   }
 
   /** True if both hosts run the site with the same setup, so that nothing excuses a refusal. */
   #isCalm({ ip1, ip2 }: Effect["before"]): boolean {
     const isSame = this.#differ(this.#setupOf(ip1), ip2).length === 0;
-    return this.#isInStep && this.#hasSite(ip1) && isSame;
+    return this.#isInStep && !this.#hasEdits && this.#hasSite(ip1) && isSame;
   }
 
   #hasSite(snapshot: Snapshot): boolean {
@@ -353,8 +431,8 @@ class Player {
     }
   }
 
-  #expectSuccess({ status, isDisturbed }: Outcome): void {
-    if (status === 0 || isDisturbed) return;
+  #expectSuccess({ status, isDisturbed, output }: Outcome): void {
+    if (status === 0 || isDisturbed || WOULD_OPEN.test(output)) return;
     this.violations.push({ property: "ends", text: `exit status ${status}, expected 0` });
   }
 

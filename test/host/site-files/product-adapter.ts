@@ -39,7 +39,8 @@ import { readPaths } from "../../../ctl/paths.ts";
 import { runProgram } from "../../../ctl/program.ts";
 import type { Session } from "../../../ctl/session.ts";
 import { NGINX_AGENT } from "../../../resource-agents/nginx/index.ts";
-import { RevisionStore, serveDeployments } from "../../../site/deploy/index.ts";
+import { openServer, RevisionStore, serveDeployments } from "../../../site/deploy/index.ts";
+import { surveyInPlace } from "../../../site/deploy/staged-survey.ts";
 import { CLUSTER_TEXT } from "../../support/ctl/cluster-folder.ts";
 import { EXAMPLE_STATUS } from "../../support/ctl/example-status.ts";
 import { NOBODY } from "../../support/ctl/run-with-agent.ts";
@@ -151,7 +152,16 @@ export class Product {
     Object.assign(globalThis, { setInterval: keepTick });
     const places = { stateFolder: PATHS.lib, runFolder: PATHS.run };
     const closed = [PATHS.lib, PATHS.etc, PATHS.run];
-    serveDeployments({ node, peer: otherOf(node), store: openStore(), closed, ...places });
+    const own = { node, store: openStore(), closed, ...places };
+    serveDeployments({
+      ...{ ...own, peer: otherOf(node) },
+      // A mock of the overlays. No checkout changes the paths that the configuration names.
+      testStaged: async (described, { layout }, { isSurvey } = {}) => {
+        if (!isSurvey || layout === undefined) return "";
+        const server = await openServer(described, own);
+        return JSON.stringify(await surveyInPlace(own, server, { described, layout }));
+      },
+    });
     Object.assign(globalThis, { setInterval });
     this.#socket = createServer((client) => {
       this.#clients.add(client.once("close", () => this.#clients.delete(client)));

@@ -38,21 +38,32 @@ export interface Site {
   readonly restarts: boolean;
   /** The words of `deploy_include`. */
   readonly included: readonly string[];
+  /** True: the operator closes folders to strangers, and keeps some files in a checkout. */
+  readonly hasRules: boolean;
+  /** The files that may be in that checkout. */
+  readonly tracked: readonly string[];
 }
+
+/** A distribution's nginx.conf. It serves the folder that has most of the sites. */
+export const STOCK_SITE = "events {}\nhttp { server {\nlisten 80;\nroot /var/www;\n} }\n";
+/** The file with the access rules, and the folders of the root that they may close. */
+export const RULES_FILE = "/etc/nginx/conf.d/shop.conf";
+export const CLOSED_FOLDERS = ["staff", "uploads"] as const;
 
 export const FILE_NAMES = ["orders.jsonl", "photo.jpg", "shop.db", "state", "app.log"] as const;
 
 /**
  * Configuration is the folder of a built-in server, with the files that it reads as such. For a
- * unit it is its main file, and its files below /etc or /usr/local/etc.
+ * unit it is its main file, and its files below /etc or /usr/local/etc. So is a file of a checkout.
  */
-export function isConfiguration({ server, configs }: Site, path: string): boolean {
+export function isConfiguration({ server, configs, tracked }: Site, path: string): boolean {
+  if (tracked.includes(path)) return true;
   if (server === "nginx") return isWithin(path, "/etc/nginx") || configs.includes(path);
   return path === configs[0] || isWithin(path, "/etc") || isWithin(path, "/usr/local/etc");
 }
 
-export function drawSite(dice: Dice): Site {
-  const server = dice.pick<Site["server"]>(["nginx", "unit"]);
+export function drawSite(dice: Dice, hasRules: boolean): Site {
+  const server = hasRules ? "nginx" : dice.pick<Site["server"]>(["nginx", "unit"]);
   const user = dice.pick<User>([
     "root",
     "shop",
@@ -96,7 +107,10 @@ export function drawSite(dice: Dice): Site {
       .filter((path) => !/^\/etc\/(?:nginx|shop)\//.test(path))
       .map((path) => (dice.happens(500) && dirname(path) !== base ? dirname(path) : path)),
   ];
+  const isStatic = !hasReleases && pages.owner === "root" && pages.mode === 0o755;
+  const tracked = [RULES_FILE, "/etc/nginx/users", ...(isStatic ? [`${root}/orders.csv`] : [])];
   return {
+    ...{ hasRules, tracked: hasRules ? tracked : [] },
     ...{ server, user, configs, base, root, hasReleases, pages, folders, systemdFolders, files },
     openFile: server === "unit" && dice.happens(300) ? dice.pick(files) : "",
     restarts: server === "unit" && dice.happens(500),

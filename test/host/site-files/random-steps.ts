@@ -1,7 +1,7 @@
 /** Composes what the operator and the application do. Any step can be left out of a history. */
 import { dirname } from "node:path";
 import type { Dice } from "../../sim/dice.ts";
-import { FILE_NAMES, type Site, type User } from "./random-site.ts";
+import { CLOSED_FOLDERS, FILE_NAMES, RULES_FILE, type Site, type User } from "./random-site.ts";
 
 export const HOSTS = ["ip1", "ip2"] as const;
 export type Host = (typeof HOSTS)[number];
@@ -14,6 +14,8 @@ export interface Write {
   /** The owner of a new file. */
   readonly user: User;
   readonly version: number;
+  /** For the file with the access rules: the new rule of a folder. Without lines, it is removed. */
+  readonly rule?: { readonly folder: string; readonly lines: string };
 }
 
 /** A moment in a command: the number of messages that a host's `lb-deploy` has sent. */
@@ -42,6 +44,14 @@ export interface Deploy extends Circumstances {
   readonly pages: readonly Write[];
   /** The number of a new release, which gets the pages; 0: none. */
   readonly release: number;
+  /** Files that are written after the configuration, into a folder that it may have closed. */
+  readonly secrets?: readonly Write[];
+}
+
+/** A change of the checkout. `copies`: the operator takes the file from that host first. */
+export interface Commit extends Pick<Write, "host" | "path" | "version"> {
+  readonly kind: "commit";
+  readonly how: "copies" | "edits" | "removes";
 }
 
 export interface Rollback extends Circumstances {
@@ -55,6 +65,8 @@ export interface Rollback extends Circumstances {
 export type Step =
   | Deploy
   | Rollback
+  | Commit
+  | ({ readonly kind: "from"; readonly prunes: boolean } & Circumstances)
   | ({ readonly kind: "write" } & Write)
   /** `host` has the site, and the other one joins. */
   | ({ readonly kind: "join" } & Circumstances)
@@ -64,7 +76,10 @@ export type Step =
 const MESSAGES_MAX = { leader: 60, follower: 45 };
 const FORMS = ["plain", "plain", "number", "with-content", "with-content"] as const;
 const FAULTS = ["fails", "fails", "cancelled", "crashes", "crashes", "cut"] as const;
+const RULES = ["auth_basic staff;", "allow 10.0.0.0/8; deny all;", "deny all;", ""] as const;
 const PAGES = ["index.html", "about.html", "news.html"] as const;
+
+const NO_EDITS = { config: null, pages: [], release: 0, fault: null } as const;
 
 export function otherOf(host: Host): Host {
   return host === "ip1" ? "ip2" : "ip1";
@@ -90,7 +105,11 @@ class History {
   draw(): readonly Step[] {
     const dice = this.#dice;
     const steps = [...this.#join("ip1")];
-    for (let left = dice.between(2, 4); left > 0; left--) steps.push(...this.#episode());
+    for (let left = dice.between(2, this.#site.hasRules ? 3 : 4); left > 0; left--) {
+      if (this.#site.hasRules)
+        steps.push(...(dice.happens(600) ? this.#closing() : this.#pulling()));
+      if (!this.#site.hasRules || dice.happens(400)) steps.push(...this.#episode());
+    }
     if (dice.happens(300)) {
       const host = dice.pick(HOSTS);
       steps.push(...this.#writes(), { kind: "destroy", host });
@@ -118,6 +137,54 @@ class History {
     ]);
     const backup: Step = { kind: "backup", host: dice.pick(HOSTS) };
     return [...writes, backup, ...between, ...this.#writes(), ...restores];
+  }
+
+  /** A rule is added or removed, files come into its folder, and the configuration may go back. */
+  #closing(): readonly Step[] {
+    const dice = this.#dice;
+    const rule = { folder: dice.pick(CLOSED_FOLDERS), lines: dice.pick(RULES) };
+    const drawSecrets = (host: Host): readonly Write[] =>
+      Array.from({ length: dice.between(0, 2) }, () => {
+        const path = `${this.#site.root}/${rule.folder}/${dice.pick(["pay.html", "plan.pdf"])}`;
+        const user = dice.pick([this.#site.pages.owner, this.#site.user]);
+        return { host, how: "replaces", path, user, version: ++this.#version };
+      });
+    const backup: readonly Step[] = dice.happens(300) ? [{ kind: "backup", host: "ip1" }] : [];
+    const deploy = this.#deploy();
+    const config = { ...this.#edit(deploy.host, RULES_FILE), rule };
+    const closing: Step = { ...deploy, config, secrets: drawSecrets(deploy.host) };
+    const later = drawSecrets(dice.pick(HOSTS)).map((one): Step => ({ kind: "write", ...one }));
+    const restores = HOSTS.map((host): Step => ({ kind: "restore", host }));
+    const back = backup.length > 0 ? restores : dice.happens(700) ? [this.#rollback()] : [];
+    return [...backup, closing, ...later, ...back];
+  }
+
+  /** The checkout is deployed twice. In between, it and the hosts are edited. */
+  #pulling(): readonly Step[] {
+    const dice = this.#dice;
+    const { tracked } = this.#site;
+    const pickPath = (): string => tracked[dice.below(tracked.length)] ?? RULES_FILE;
+    const commit = (path: string, how: Commit["how"]): Step => {
+      return { kind: "commit", host: dice.pick(HOSTS), path, how, version: ++this.#version };
+    };
+    const from = (): Step => {
+      const around = this.#circumstances(dice.pick(HOSTS), 100);
+      return { kind: "from", prunes: dice.happens(500), ...around };
+    };
+    const steps = [...tracked.filter(() => dice.happens(700)).map((one) => commit(one, "copies"))];
+    steps.push(commit(pickPath(), "edits"), from());
+    const edit = this.#edit(dice.pick(HOSTS), pickPath());
+    const hosts = dice.pick<readonly Host[]>([[], [edit.host], [edit.host], HOSTS]);
+    steps.push(...hosts.map((host): Step => ({ kind: "write", ...edit, host })));
+    if (dice.happens(600)) steps.push({ ...this.#deploy(), host: edit.host, ...NO_EDITS });
+    const path = pickPath();
+    const how = dice.pick<Commit["how"]>(["edits", "edits", "copies", "removes"]);
+    // The main file includes the rules, so they cannot go.
+    return [...steps, commit(path, path === RULES_FILE ? "edits" : how), from()];
+  }
+
+  #edit(host: Host, path: string): Write {
+    return { host, how: "rewrites", path, user: "root", version: ++this.#version };
   }
 
   /** A join that has failed is repeated. */
@@ -192,6 +259,7 @@ class History {
   }
 }
 
-export function renderWrite({ host, user, how, path, version }: Write): string {
-  return `${host}: ${user} ${how} ${path}${how === "removes" ? "" : ` (v${version})`}`;
+export function renderWrite({ host, user, how, path, version, rule }: Write): string {
+  const more = rule === undefined ? "" : `, /${rule.folder}/: ${rule.lines || "no rule"}`;
+  return `${host}: ${user} ${how} ${path}${how === "removes" ? "" : ` (v${version}${more})`}`;
 }

@@ -7,6 +7,8 @@ import { drawSite, renderSite } from "./random-site.ts";
 import { drawSteps, type Step } from "./random-steps.ts";
 
 const VIOLATIONS_SHOWN = 4;
+/** From here on, the site of each seed has access rules and a checkout. */
+const FIRST_SEED_WITH_RULES = 1_000_000_000;
 
 export class SeedSearch {
   readonly #pair = new HostPair();
@@ -80,6 +82,6 @@ export function renderPlayed(seed: number, { violations, trace }: Played, isVerb
 }
 
 function drawHistory(seed: number) {
-  const site = drawSite(new Dice(seed, "site"));
+  const site = drawSite(new Dice(seed, "site"), seed >= FIRST_SEED_WITH_RULES);
   return { site, steps: drawSteps(new Dice(seed, "steps"), site) };
 }

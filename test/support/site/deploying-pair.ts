@@ -28,7 +28,7 @@ import {
 } from "../../../site/deploy/deploy-host.ts";
 import { commit, prepare, put, undo } from "../../../site/deploy/host-steps.ts";
 import { listOwnChanges, makePlan } from "../../../site/deploy/make-plan.ts";
-import { restoreRevisions } from "../../../site/deploy/restore-revisions.ts";
+import { checkRestore, restoreRevisions } from "../../../site/deploy/restore-revisions.ts";
 import { saveRevisions } from "../../../site/deploy/saved-revisions.ts";
 import { readScope } from "../../../site/deploy/site-scope.ts";
 import { surveyInPlace } from "../../../site/deploy/staged-survey.ts";
@@ -77,6 +77,8 @@ export class DeployingPair extends SitePair {
   included: readonly string[] = ["www"];
   /** What is known of a server that is a unit, and the host with the address. */
   writer: SiteSource["writer"];
+  /** The server whose access rules the configuration has. */
+  agentType = "haproxy";
   holder: Node = "ip1";
   isPeerAway = false;
   /** The result of each host's test of files that are not in place. Null: it cannot stage them. */
@@ -138,13 +140,22 @@ export class DeployingPair extends SitePair {
 
   /** Restores them. `keptFolder` and `offeredFolder` are those of `RestoredHost`. */
   restore(node: Node, text: string) {
-    const store = this.store(node);
-    const folders = {
-      keptFolder: store.keptFolder("restore", 1),
-      offeredFolder: store.keptFolder("backup", 1),
+    const host = this.#describeRestored(node);
+    return { ...this.on(node, () => restoreRevisions(this.store(node), text, host)), ...host };
+  }
+
+  /** Rejects if that restore would make closed files public. */
+  checkRestore(node: Node, text: string): Promise<void> {
+    const host = { ...this.#describeRestored(node), names: { [RESOURCE]: this.agentType } };
+    return this.#during(node, () => checkRestore(this.store(node), text, host));
+  }
+
+  #describeRestored(node: Node) {
+    return {
+      ...{ stateFolder: this.stateFolder(node), closed: [] },
+      keptFolder: this.store(node).keptFolder("restore", 1),
+      offeredFolder: this.store(node).keptFolder("backup", 1),
     };
-    const host = { stateFolder: this.stateFolder(node), closed: [], ...folders };
-    return { ...this.on(node, () => restoreRevisions(store, text, host)), ...folders };
   }
 
   store(node: Node): RevisionStore {
@@ -224,7 +235,7 @@ export class DeployingPair extends SitePair {
   #openHost(node: Node): Host {
     const peer = otherOf(node);
     const described = {
-      ...{ order: { resource: RESOURCE }, isSettled: true, isBusy: false },
+      ...{ isSettled: true, isBusy: false },
       ...{ isCloned: true, addresses: [], paths: [], protectsEdits: true },
     };
     const server = {
@@ -260,13 +271,13 @@ export class DeployingPair extends SitePair {
       ...{ ...places, peer, store },
       openServer: async () => Object(server),
       // A mock of the overlays: the files are put in place, and taken back.
-      testStaged: async (_described, { from, to, gone, layout }, { scope, isSurvey } = {}) => {
+      testStaged: async (given, { from, to, gone, layout }, { scope, isSurvey } = {}) => {
         if (!isSurvey || scope === undefined || layout === undefined) return this.stagedOn[node];
         if (this.stagedOn[node] !== "") return null;
         const [known, files] = [store.readFiles(from), store.readFiles(to)];
         const putting = { scope, known, keptFolder: null, mayExpose: true };
         putFiles(store, { ...putting, files, gone });
-        const input = { described: Object(described), layout };
+        const input = { described: given, layout };
         const survey = await surveyInPlace({ ...places, store }, Object(server), input);
         putFiles(store, { ...putting, files: known, gone: files.map(({ path }) => path) });
         return JSON.stringify(survey);
@@ -276,6 +287,7 @@ export class DeployingPair extends SitePair {
         describe: async () =>
           Object({
             ...{ ...described, holders: [this.holder], runsOn: [this.holder] },
+            order: { resource: RESOURCE, agent: { type: this.agentType } },
             peerIs: this.isPeerAway ? "away" : "member",
           }),
         request: async () => Object({ kind: "done" }),
