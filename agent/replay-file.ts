@@ -14,7 +14,8 @@ export interface ReplayAnswer {
 }
 
 /**
- * Status 0: this release decides the same. 1: it decides differently, or the recording is damaged.
+ * Status 0: this release decides the same. 1: it decides differently, or the recording is damaged
+ * or of another release.
  */
 export function replayFile(words: readonly string[]): ReplayAnswer {
   const [path] = words;
@@ -40,6 +41,12 @@ function describeReplay(path: string, result: ReplayResult): ReplayAnswer {
       problem: visibleLine(`${path}: line ${line}: ${problem}${before}`),
     };
   }
+  if (result.kind === "foreign") {
+    const problem =
+      `${path}: recorded by release ${result.head.release}, and this is ${RELEASE}; unpack the ` +
+      'package of that release, and run "node usr/lib/lb-cluster/lb-agent.cjs replay FILE" there';
+    return { status: 1, lines: [], problem: visibleLine(problem) };
+  }
   const head = describeHead(result.head);
   if (result.kind === "same") {
     return { status: 0, lines: [...head, `${result.steps} steps: all decided the same`] };
@@ -55,6 +62,5 @@ function describeReplay(path: string, result: ReplayResult): ReplayAnswer {
 }
 
 function describeHead({ node, began, release }: RecordingHead): readonly string[] {
-  const other = release === RELEASE ? "" : `; this is release ${RELEASE}`;
-  return [visibleLine(`${node} from ${began}, release ${release}${other}`)];
+  return [visibleLine(`${node} from ${began}, release ${release}`)];
 }

@@ -7,7 +7,7 @@ import { setup, suite, teardown, test } from "mocha";
 
 import { EXAMPLE_START } from "../../test/support/agent/example-start.ts";
 import { initialAgent, stepAgent } from "../core/agent/index.ts";
-import type { AgentEvent } from "../core/model/index.ts";
+import { type AgentEvent, RELEASE } from "../core/model/index.ts";
 import { replayFile } from "../replay-file.ts";
 import { ProcessRecorder, type RecorderPorts } from "./open-recorder.ts";
 
@@ -37,14 +37,14 @@ suite("recorder of a process, with a real folder", () => {
     rmSync(folder, { recursive: true });
   });
 
-  const open = (more: Partial<RecorderPorts> = {}) => {
+  const open = (more: Partial<RecorderPorts> = {}, release = RELEASE) => {
     const recorder = new ProcessRecorder({
       folder,
       findResourceAgent: async () => null,
       log: ({ event, fields }) => void logged.push(`${event} ${fields["problem"]}`),
       ...more,
     });
-    let state = initialAgent(EXAMPLE_START, 0, 1_700_000_000_000);
+    let state = initialAgent({ ...EXAMPLE_START, release }, 0, 1_700_000_000_000);
     const step = (event: AgentEvent, now: number): void => {
       recorder.begin(state, event, now);
       const stepped = stepAgent(state, event, now);
@@ -53,6 +53,19 @@ suite("recorder of a process, with a real folder", () => {
     };
     return { recorder, step };
   };
+
+  for (const release of ["0.9.0", "99.0.0"]) {
+    test(`a recording of release ${release} is refused in one line, with the way`, async () => {
+      const { recorder, step } = open({}, release);
+      step(RING, 1);
+      await recorder.close(false);
+      const { status, lines, problem } = replayFile(
+        readdirSync(folder).map((one) => join(folder, one)),
+      );
+      assert.deepEqual([status, lines], [1, []]);
+      assert.match(problem ?? "", RegExp(`^.*by release ${release},.*lb-agent.cjs replay FILE.*$`));
+    });
+  }
 
   test("what is left at the end of the process can be replayed", async () => {
     const { recorder, step } = open();

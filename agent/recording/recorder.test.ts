@@ -2,16 +2,23 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { suite, test } from "mocha";
 import { EXAMPLE_HELLO } from "../../test/support/agent/example-hello.ts";
-import { EXAMPLE_START } from "../../test/support/agent/example-start.ts";
+import { EXAMPLE_START as OF_OLDEST_PEER } from "../../test/support/agent/example-start.ts";
 import { initialAgent, stepAgent } from "../core/agent/index.ts";
-import { applyChanges, stampOf } from "../core/configuration/index.ts";
-import type { AgentEvent, Change, HeartbeatReport, MessagePacket } from "../core/model/index.ts";
+import { applyChanges, describeUnstamped, stampOf } from "../core/configuration/index.ts";
+import {
+  type AgentEvent,
+  type Change,
+  type HeartbeatReport,
+  type MessagePacket,
+  RELEASE,
+} from "../core/model/index.ts";
 import { copyForReport } from "./copy-for-report.ts";
 import { PublicTexts } from "./public-texts.ts";
 import { Recorder } from "./recorder.ts";
 import { replayRecording } from "./replay-recording.ts";
 import { openLine, sealLine } from "./step-lines.ts";
 
+const EXAMPLE_START = { ...OF_OLDEST_PEER, release: RELEASE };
 const RING = { representative: 1, seq: 4 };
 const PASSWORD = "correct horse";
 const CALM_MS = 60_000;
@@ -269,6 +276,35 @@ suite("secrets in a recording", () => {
     assert.ok(!file.includes(former.digest));
     assert.equal(replayRecording(file).kind, "same");
   });
+
+  for (const peerPath of ["T0/secret", "T0/another"]) {
+    test(`no digest is written of the alerts, beside a peer whose webhook has ${peerPath}`, () => {
+      const withWebhook = (path: string) => {
+        const recipient = {
+          id: "team",
+          value: `https://chat.example/${path}`,
+          options: {},
+          meta: {},
+        };
+        const alert = {
+          id: "chat",
+          path: "webhook",
+          options: {},
+          meta: {},
+          recipients: [recipient],
+        };
+        return { ...EXAMPLE_START.cib, alerts: [alert] };
+      };
+      const [cib, ofPeer] = [withWebhook("T0/secret"), withWebhook(peerPath)];
+      const { step, close } = openAgent(undefined, { ...EXAMPLE_START, cib });
+      startPair(step);
+      const hello = { ...EXAMPLE_HELLO, stamp: stampOf(ofPeer), ...describeUnstamped(ofPeer) };
+      for (const packet of packetsOf(hello, 9000)) step({ kind: "packetReceived", packet }, 3);
+      const [file = ""] = close();
+      assert.equal(replayRecording(file).kind, "same");
+      for (const one of [cib, ofPeer]) assert.ok(!file.includes(describeUnstamped(one).newer));
+    });
+  }
 
   for (const parameters of [create.parameters, {}]) {
     const kind = "password" in parameters ? "with" : "without";

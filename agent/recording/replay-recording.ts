@@ -1,7 +1,7 @@
 /** Repeats the steps of a recording and compares what is decided. */
 
 import { messageOf, refuseNewerFormat } from "../../base/index.ts";
-import { type AgentState, initialAgent, stepAgent } from "../core/agent/index.ts";
+import { type AgentState, stepAgent } from "../core/agent/index.ts";
 import { type AgentEvent, RELEASE } from "../core/model/index.ts";
 import { GraphReader } from "../wire/index.ts";
 import {
@@ -35,6 +35,8 @@ export interface Difference {
 export type ReplayResult =
   | { readonly kind: "same"; readonly head: RecordingHead; readonly steps: number }
   | { readonly kind: "differs"; readonly head: RecordingHead; readonly difference: Difference }
+  /** Another release wrote it. Its state and events fit only the core of that release. */
+  | { readonly kind: "foreign"; readonly head: RecordingHead }
   /** All steps before the damaged line are decided as they were recorded. */
   | {
       readonly kind: "damaged";
@@ -93,7 +95,7 @@ class Replay {
         return this.#begin(line);
       case "state":
         this.#reader.add(line.parts);
-        if (line.parts.length === 0) this.#state = this.#complete(this.#reader.value());
+        if (line.parts.length === 0) this.#state = this.#reader.value();
         return null;
       case "text":
         this.#events.addText(line.number, line.text);
@@ -107,24 +109,14 @@ class Replay {
     return { kind: "same", head: this.#known(), steps: this.steps };
   }
 
-  #begin(line: HeadLine): null {
+  #begin(line: HeadLine): ReplayResult | null {
     if (line.format !== RECORDING_FORMAT) {
       const cure = "replay it with the release that wrote it";
       const newer = refuseNewerFormat("the recording", line.format, RECORDING_FORMAT, cure);
       throw new TypeError(newer ?? "not a recording of lb-agent");
     }
     this.#head = line;
-    return null;
-  }
-
-  /** Adds the parts that the state of another release lacks, with their initial values. */
-  #complete(state: AgentState): AgentState {
-    const { config, local, release, configHash, startedAt } = state.identity;
-    if (release === RELEASE) return state;
-    const { cib, setAside, unshared, diskProblem, wallAheadMs } = state;
-    const start = { config, localNode: local.name, release, configHash, cib, setAside, unshared };
-    const first = initialAgent({ ...start, diskProblem }, startedAt, startedAt + wallAheadMs);
-    return { ...first, ...state };
+    return line.release === RELEASE ? null : { kind: "foreign", head: line };
   }
 
   #repeat(step: Step, line: number): ReplayResult | null {
@@ -180,7 +172,7 @@ function decide(
     const effects = step.effects.map((effect) => markEffect(withoutBulk(effect), (bytes) => bytes));
     return { state: step.state, effects };
   } catch (error) {
-    // A broken invariant, or a state of another release in which something is missing.
+    // A broken invariant.
     return { state, effects: [], failed: messageOf(error) };
   }
 }

@@ -1,7 +1,7 @@
 /** Keeps secrets out of a recording, and gives the replay something in their place. */
 import { HIDDEN, hideSecrets, type Instant, parseJson, replaceSecret } from "../../base/index.ts";
 import type { AgentState } from "../core/agent/index.ts";
-import { stampOf } from "../core/configuration/index.ts";
+import { describeUnstamped, stampOf } from "../core/configuration/index.ts";
 import { WINDOW_PACKETS } from "../core/messaging/index.ts";
 import {
   type AgentEffect,
@@ -82,7 +82,7 @@ export class StandIns {
     if (real !== shown) this.#digests.set(real, shown);
   }
 
-  /** As `addDigest`, for the digest of a whole configuration. */
+  /** As `addDigest`, for a digest by which the nodes compare their configurations. */
   addStamp(real: string, shown: string): void {
     const wasForeign = this.#digests.has(real) && !this.#ownStamps.has(real);
     this.#ownStamps.add(real);
@@ -110,6 +110,7 @@ export class StandIns {
     if (isShownFile(value)) return { ...value, text: this.#fill(value.text) };
     if ("answerJson" in value) return { ...value, answerJson: this.#fill(`${value.answerJson}`) };
     if (isStamp(value)) this.#hideForeignStamp(value.digest);
+    if (isHello(value)) this.#hideForeignStamp(value.newer);
     let isSame = true;
     const members = Object.entries(value).map(([key, inner]: [string, unknown]) => {
       const shown = this.replace(inner, key);
@@ -163,6 +164,11 @@ export function jsonBytes(text: string): number {
 
 function isStamp(value: object): value is CibStamp {
   return "version" in value && "digest" in value && Object.keys(value).length === 2;
+}
+
+/** `newer` is the digest of what the stamp leaves out, which includes the alerts. */
+function isHello(value: object): value is { readonly newer: string } {
+  return "stamp" in value && "newer" in value && typeof value.newer === "string";
 }
 
 function isShownFile(value: object): value is ShownFile {
@@ -240,6 +246,7 @@ export class ShownDigests {
     if (!this.#isNew(cib)) return;
     const shown = this.#standIns.replace(cib);
     this.#standIns.addStamp(stampOf(cib).digest, stampOf(shown).digest);
+    this.#standIns.addStamp(describeUnstamped(cib).newer, describeUnstamped(shown).newer);
     if (shown.resources === cib.resources && shown.templates === cib.templates) return;
     for (const [at, resource] of cib.resources.entries()) {
       // The parameters of a group, a clone or a template apply to the resources in it.

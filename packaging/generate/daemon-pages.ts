@@ -44,7 +44,8 @@ export function renderAgentDaemonPage(about: Edition): string {
       "--version": "Print the release and exit.",
       "replay FILE":
         "Repeat all decisions of a recording with this release, and name the first that differs. " +
-        "Status 0: none does. 1: one does, or the file is cut or damaged. Needs no root.",
+        "Status 0: none does. 1: one does, or the file is cut, damaged or of another release. " +
+        "Needs no root.",
     }),
     ...termSection("SIGNALS", {
       "SIGTERM, SIGINT":
