@@ -313,6 +313,7 @@ if [ "$installed" = yes ]; then
     provide "$server"
   done
   if has_init_case probe-command; then provide dnsmasq; provide bind9-dnsutils; fi
+  if has_init_case released-httpd; then provide firewalld; fi
   if has_init_case copy-uploads; then provide rsync; fi
   # An older package may have the same name as ours, so it has a folder of its own.
   if [ "$upgrade" = yes ]; then cp -a "$built-last-release" "$work/packages/released"; fi

@@ -19,11 +19,11 @@ const LAST_COMMIT = readFileSync(new URL("../last-release", import.meta.url), "u
 /** The commands and outputs of the last release, with the script that checks them. */
 const LAST_SURFACE = join(SHARED, "released", LAST_COMMIT);
 
-/** The stored pairs that need systemd. */
+/** The stored pairs that need systemd, without that of the last release. */
 const STORED_PAIRS = ["caddy-0.8.0", "caddy", "data", "by-hand", "keepalived"].map(
   (name) => `released-${name}`,
 );
-const WITH_OUTPUTS = ["lab/pair/released-databases", "released-pairs"];
+const WITH_OUTPUTS = ["lab/pair/released-origins", "released-httpd"];
 
 /** Leaves room for one other part. */
 const CALM_PAIR = { ...INSTALLING_PAIR, cores: 1.4 };
@@ -57,10 +57,7 @@ export function ciParts(work) {
     WITH_OUTPUTS.includes(each.name)
       ? { ...each, command: ["env", `LB_OUTPUTS=${outputs}`, ...each.command] }
       : each;
-  const surface = [
-    ...["env", `LB_HELP_CACHE=${join(work, "help")}`],
-    ...["node", "scripts/queue/released-surface.mjs", LAST_SURFACE, outputs],
-  ];
+  const surface = ["node", join(LAST_SURFACE, "check-surface.mjs"), "bin/lbctl", outputs];
   const later = [
     // It counts as the longest, because the pairs with systemd wait for it, and keeps their room.
     part("systemd-base", 900, CALM_PAIR, long("systemd --only-build", ...built)),
@@ -78,6 +75,7 @@ export function ciParts(work) {
     onSystemd("any-server", 130, "--init unit-caddy table-caddy --steps recipe"),
     onSystemd("recipes", 300, "--init copy-uploads probe-command"),
     onSystemd("released-pairs", 300, `--init ${STORED_PAIRS.join(" ")}`),
+    onSystemd("released-httpd", 200, "--init released-httpd"),
     onSystemd("guide", 360, "--release el --guide"),
     onSystemd("guide-debian", 240, "--guide"),
     onSystemd("ansible", 600, "--playbook ansible"),

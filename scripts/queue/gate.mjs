@@ -20,5 +20,5 @@ export const GATE = [
   // What is released. `quick` opens the stored state of every release.
   ...["upgrade", "commands"],
   ...pair("released-backup", "released-site", "released-pages"),
-  ...pair("released-history", "released-gaps", "released-databases"),
+  ...pair("released-history", "released-gaps", "released-databases", "released-origins"),
 ];

@@ -1,53 +1,18 @@
 /** The state that release 0.9.0 wrote, with two databases and a mail alert. */
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { keepOutput } from "../../quick/released/keep-output.ts";
-import { type Host, VIRTUAL_IP } from "../index.ts";
-import { must, openPair, type Pair, run, untilStatus } from "./pair.ts";
-import { restoreOnEmptyHost, StoredSurroundings, WEBHOOK } from "./stored-surroundings.ts";
+import { must, openPair, type Pair, untilStatus } from "./pair.ts";
+import {
+  COMMENTS,
+  countRows,
+  NEWS,
+  restoreOnEmptyHost,
+  StoredSurroundings,
+  VISITS,
+} from "./stored-surroundings.ts";
 
 const RELEASE = "0.9.0";
-const NEWS = "/srv/blog/news.html";
-const [COMMENTS, VISITS] = ["/srv/blog/comments.db", "/srv/counter/visits.db"];
 const TIMELINE = "lbctl timeline --since 2027-01-01";
-const COUNT_ROWS = `import sqlite3, sys
-db = sqlite3.connect(f"file:{sys.argv[1]}?mode=ro", uri=True)
-(table,), = db.execute("select name from sqlite_master where type = 'table'")
-print(*db.execute(f"select count(*) from {table}").fetchone())`;
-
-/** The commands of docs/reference/json.md, by the names of their released outputs. */
-const OUTPUTS = {
-  status: "lbctl status",
-  "is-active": "lbctl is-active",
-  simulate: "lbctl simulate --node-down ip1 --scores",
-  verify: "lbctl verify",
-  explain: "lbctl explain virtual_ip",
-  failover: "lbctl explain --last-failover",
-  timeline: TIMELINE,
-  doctor: "lbctl doctor",
-  history: "lbctl config history",
-  probe: `lbctl drill probe http://${VIRTUAL_IP}/ --for 1s`,
-  drills: "lbctl drill history",
-  "standby-plan": "lbctl node standby ip1 --plan",
-  drift: "lbctl drift",
-  files: "lbctl resource files webserver",
-  revisions: "lbctl resource revisions webserver",
-  plan: `lbctl resource rollback webserver 22 --plan --overwrite --with-content=${NEWS}`,
-  check: "lbctl resource check",
-  certificates: "lbctl certificate list",
-  properties: "lbctl property describe",
-};
-
-async function countRows(host: Host, database: string): Promise<number> {
-  return Number(await must(host, `python3 - ${database}`, COUNT_ROWS));
-}
-
-async function keepJson(host: Host, name: string, line: string): Promise<void> {
-  // Some of these commands exit with 1 or 4 for what they find.
-  const { stdout, stderr } = await run(host, `${line} --output-format json`);
-  assert.notEqual(stdout, "", `${line}: ${stderr}`);
-  keepOutput(`${RELEASE}/${name}.json`, stdout);
-}
 
 suite(`pair: what release ${RELEASE} stored`, function () {
   this.timeout(300_000);
@@ -87,21 +52,6 @@ suite(`pair: what release ${RELEASE} stored`, function () {
     });
   });
 
-  test("the commands for scripts answer in JSON", async () => {
-    // A new agent has the counters of the heartbeat only after their first report. The margin of
-    // the lease comes last, because the address has to be renewed first.
-    await untilStatus(
-      pair.first,
-      "it has all counters",
-      ({ counters }) => "leaseMarginMs" in counters,
-    );
-    for (const [name, line] of Object.entries(OUTPUTS)) await keepJson(pair.first, name, line);
-    keepOutput(
-      `${RELEASE}/configuration.json`,
-      await must(pair.first, "lbctl cib export --format json"),
-    );
-  });
-
   test("a deployment from ip2 brings the page, and leaves the databases alone", async () => {
     const { first, second } = pair;
     const news = second.readFile(NEWS);
@@ -109,11 +59,6 @@ suite(`pair: what release ${RELEASE} stored`, function () {
     assert.equal(first.readFile(NEWS), news);
     const rows = [countRows(first, COMMENTS), countRows(first, VISITS), countRows(second, VISITS)];
     assert.deepEqual(await Promise.all(rows), [2, 2, 1]);
-  });
-
-  test("a drill and the webhook report in JSON", async () => {
-    await keepJson(pair.second, "drill", "lbctl drill run switchover --yes");
-    keepOutput(`${RELEASE}/webhook.jsonl`, await must(pair.first, `curl -s ${WEBHOOK}`));
   });
 
   test("its backup puts the files and their ACLs in place on an empty host", async () => {

@@ -2,13 +2,22 @@
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
 import { KEPT } from "../../quick/released/stored-state.ts";
-import { VIRTUAL_IP } from "../index.ts";
+import { type Host, VIRTUAL_IP } from "../index.ts";
 import { Etcd } from "./etcd.ts";
 import { must, type Pair, stopBoth, untilStatus } from "./pair.ts";
 import { installStoredSite, startOnFirst, startPhp } from "./stored-site.ts";
 
 /** A GET request returns all that was posted to it, one line each. */
 export const WEBHOOK = "http://192.168.33.1:8081/";
+export const NEWS = "/srv/blog/news.html";
+export const [COMMENTS, VISITS] = ["/srv/blog/comments.db", "/srv/counter/visits.db"];
+/** Removes the site and the cluster from a host. */
+export const EMPTY_HOST =
+  "rm -rf /srv/* /etc/nginx/* /etc/lb-cluster/* /var/lib/lb-cluster/* /etc/ssl/blog";
+const COUNT_ROWS = `import sqlite3, sys
+db = sqlite3.connect(f"file:{sys.argv[1]}?mode=ro", uri=True)
+(table,), = db.execute("select name from sqlite_master where type = 'table'")
+print(*db.execute(f"select count(*) from {table}").fetchone())`;
 const WITNESS = { address: "192.168.33.30", name: "witness.test" };
 const RESTORED = ["/etc/nginx/nginx.conf", "/etc/nginx/htpasswd", "/srv/docs/index.html"];
 /**
@@ -73,12 +82,22 @@ export class StoredSurroundings {
 export async function restoreOnEmptyHost(pair: Pair, release: string): Promise<void> {
   const stored = RESTORED.map((path) => pair.first.readFile(path) ?? assert.fail(path));
   await stopBoth(pair);
-  const empty = "rm -rf /srv/* /etc/nginx/* /etc/lb-cluster/* /var/lib/lb-cluster/* /etc/ssl/blog";
-  await must(pair.second, `${empty}; lbctl config restore ${KEPT}/${release}/backup.json --yes`);
+  const restore = `lbctl config restore ${KEPT}/${release}/backup.json --yes`;
+  await must(pair.second, `${EMPTY_HOST}; ${restore}`);
   assert.deepEqual(
     RESTORED.map((path) => pair.second.readFile(path)),
     stored,
   );
-  assert.match(await must(pair.second, "getfacl -p /etc/nginx/htpasswd"), /^user:backup:r/m);
-  assert.match(await must(pair.second, "getfacl -p /srv/docs"), /^default:user:backup:r-x/m);
+  await expectAcls(pair.second);
+}
+
+/** Asserts that the files of the site have their stored ACLs. */
+export async function expectAcls(host: Host): Promise<void> {
+  assert.match(await must(host, "getfacl -p /etc/nginx/htpasswd"), /^user:backup:r/m);
+  assert.match(await must(host, "getfacl -p /srv/docs"), /^default:user:backup:r-x/m);
+}
+
+/** The rows of the only table in an SQLite file. */
+export async function countRows(host: Host, database: string): Promise<number> {
+  return Number(await must(host, `python3 - ${database}`, COUNT_ROWS));
 }

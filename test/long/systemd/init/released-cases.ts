@@ -1,13 +1,13 @@
 /** The further pairs that releases stored, which need systemd: test/quick/released/README.md. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { get } from "node:http";
 import { VIRTUAL_IP } from "../../../lab/guide-commands.ts";
-import { keepOutput } from "../../../quick/released/keep-output.ts";
-import { KEPT, stateArchive } from "../../../quick/released/stored-state.ts";
-import { LIMIT_MS, until } from "../pair.ts";
+import { KEPT } from "../../../quick/released/stored-state.ts";
+import { LIMIT_MS } from "../pair.ts";
 import type { InitCase } from "./init-cases.ts";
 import { OTHER_SERVERS, pollSite } from "./other-servers.ts";
+import { RELEASED_HTTPD } from "./released-httpd.ts";
+import { ask, unpack } from "./stored-pairs.ts";
 import { FIRST, type Hosts, must, reset, SECOND, untilReady } from "./two-hosts.ts";
 
 /** A stored pair, and the shell commands that prepare a new host for it and clean up after it. */
@@ -55,6 +55,7 @@ export const RELEASED_CASES: readonly InitCase[] = [
   storedCase("data", "keeps its data in a rollback, and its backup restores it", SHOP, tryShop),
   storedCase("by-hand", "serves with its properties", BY_HAND, compareProperties),
   storedCase("keepalived", "serves with its properties", KEEPALIVED, compareProperties),
+  RELEASED_HTTPD,
 ];
 
 /** A case that opens the pair, lets `use` try it, and removes it. */
@@ -81,53 +82,29 @@ function removing({ remove }: Stored): string {
   return `${remove}\nsystemctl daemon-reload`;
 }
 
-/** The status and the body, or else the error. */
-function ask(host: string, path: string): Promise<string> {
-  return new Promise((resolve) => {
-    const signal = AbortSignal.timeout(LIMIT_MS);
-    get({ host, path, headers: { host: "shop.test" }, agent: false, signal }, async (response) => {
-      const body = await response.toArray().then((parts) => parts.join("").trim(), String);
-      resolve(`${response.statusCode} ${body}`.trim());
-    }).on("error", ({ message }) => resolve(message));
-  });
-}
-
 async function expectAnswer(path: string, expected: string): Promise<void> {
   for (const host of EVERYWHERE) assert.equal(await ask(host, path), expected, `${host}${path}`);
 }
 
-async function open(hosts: Hosts, { folder, prepare }: Stored): Promise<void> {
-  const input = readFileSync(stateArchive(folder), "base64");
-  const unpack = "base64 -d | tar --acls --numeric-owner -xzpf - -C / --strip-components=1";
-  const stop = "for unit in apache2 nginx haproxy caddy; do systemctl disable --now $unit; done";
-  for (const machine of hosts.both) {
-    await machine.must(["sh", "-ec", prepare]);
-    await machine.run(["sh", "-c", stop]);
-    await must(hosts, machine, `${unpack} ${machine.name} && systemctl daemon-reload`, input);
-  }
+async function open(hosts: Hosts, stored: Stored): Promise<void> {
+  for (const machine of hosts.both) await unpack(hosts, machine, stored);
   // An earlier case may have disabled the unit.
   const start = "systemctl enable --now lb-agent";
   await Promise.all(hosts.both.map((one) => must(hosts, one, start)));
   await untilReady(hosts);
 }
 
-/** Keeps the JSON of these commands under the names that the release gave it. */
-async function keepOutputs({ ip1 }: Hosts, { folder }: Stored, ...commands: readonly string[]) {
-  // A new agent has the counters of the heartbeat only after their first report.
-  await until("the status has all counters", LIMIT_MS, async () =>
-    (await ip1.run(["lbctl", "status", "--output-format", "json"])).stdout.includes("tokensLost"),
-  );
+/** These commands have to answer in JSON. Its members are promised for the last release only. */
+async function expectJson({ ip1 }: Hosts, ...commands: readonly string[]): Promise<void> {
   for (const command of commands) {
-    const words = ["lbctl", ...command.split(" "), "--output-format", "json"];
-    const name = words[1] === "resource" ? words[2] : words[1];
-    keepOutput(`${folder}/${name}.json`, (await ip1.run(words)).stdout);
+    JSON.parse((await ip1.run(["lbctl", ...command.split(" "), "--output-format", "json"])).stdout);
   }
 }
 
 /** The last deployment has added a path with this answer. */
 async function tryCaddy(hosts: Hosts, stored: Stored, [path, answer]: readonly [string, string]) {
   await expectAnswer(path, answer);
-  await keepOutputs(hosts, stored, "status", "resource files");
+  await expectJson(hosts, "status", "resource files");
   const figures = await rollBackUnnoticed(hosts);
   await expectAnswer(path, "404");
   await untilReady(hosts);
@@ -160,7 +137,7 @@ async function tryShop(hosts: Hosts, stored: Stored): Promise<string> {
   assert.deepEqual(before.orders, ["200 6", "200 3"]);
   await expectAnswer("/", "200 shop two");
   const ofFiles = ["drift", "resource files", "resource revisions"];
-  await keepOutputs(hosts, stored, "status", "timeline --since 2027-01-01", ...ofFiles);
+  await expectJson(hosts, "status", "timeline --since 2027-01-01", ...ofFiles);
   await must(hosts, hosts.ip1, "lbctl resource rollback webserver --yes --with-content");
   await expectAnswer("/", "200 shop one");
   assert.deepEqual(await readData(), before);
@@ -180,7 +157,7 @@ async function compareProperties(hosts: Hosts, stored: Stored): Promise<string> 
     then.filter((line) => !line.includes("witness-promise-timeout")),
   );
   assert.match(await ask(VIRTUAL_IP, "/"), /^200 /);
-  await keepOutputs(hosts, stored, "status");
+  await expectJson(hosts, "status");
   return `${now.length} properties`;
 }
 
