@@ -99,13 +99,9 @@ export function ciParts(work) {
     // At the usual priority: a simulator that fetched it would make the others wait.
     { ...part("node", 1000, {}, [...FASTER_NODE, "true"]), after: ["quick"] },
     ...later.map((each) =>
-      isSimulation(each)
+      "idleCores" in each.uses
         ? { ...each, command: [...FASTER_NODE, ...each.command], after: ["quick", "node"] }
         : { ...each, after: ["quick", "setup/build", ...(each.after ?? [])] },
     ),
   ];
-}
-
-function isSimulation({ name }) {
-  return /^(sim.*|host\/sim)$/.test(name);
 }

@@ -30,7 +30,8 @@ if (unknown !== undefined) {
   refuse(`part "${unknown}": expected one of ${known}, or such as lab/pair/status`);
 }
 // The other parts install and build what they need themselves.
-if (words.some((word) => /^(host(?!\/sim)|lab|commands)/.test(word))) words.push("setup");
+if (words.some((word) => /^(host(?!\/(sim|planted|days))|lab|commands)/.test(word)))
+  words.push("setup");
 
 function listParts(work) {
   const parts = ciParts(work);

@@ -7,7 +7,7 @@ export const GATE = [
   // What the others wait for.
   ...["quick", "setup/system", "setup/build", "node", "systemd-base"],
   // Ownership.
-  ...["host/sim/scenarios", "host/sim/others", "sim-cuts"],
+  ...["host/sim/scenarios", "host/sim/seeds", "host/sim/others", "sim-cuts"],
   ...pair("one-owner", "witness", "fencing", "quorum", "maintenance", "addresses"),
   // The guards of files and keys.
   "host/others",

@@ -6,12 +6,13 @@ const MARKED = "**/*.host.test.ts";
 const HOST_FOLDERS = "test/host/{conformance,packaging}/**/*.test.ts";
 const LAB = "test/lab/**/*.test.ts";
 const SCENARIOS = ["test/sim/scenarios/*.test.ts"];
+const SEEDS = ["test/sim/seeds.host.test.ts"];
 const OTHER_SIMULATIONS = [
-  "test/sim/!(defects|planted.host).test.ts",
+  "test/sim/!(defects|planted.host|seeds.host).test.ts",
   "agent/core/**/{apply-any-changes,membership-faults,service-watch}.test.ts",
 ];
 /** Simulations and random searches need only Node.js, but take too long for the quick tier. */
-const SIMULATIONS = [...SCENARIOS, ...OTHER_SIMULATIONS];
+const SIMULATIONS = [...SCENARIOS, ...SEEDS, ...OTHER_SIMULATIONS];
 /** It bundles the simulator once for each defect, which takes too long for the gate. */
 const PLANTED = "test/sim/planted.host.test.ts";
 /** The pinned days of the service watch, which take too long for the gate as well. */
@@ -67,9 +68,10 @@ export function hostParts(words) {
   return [
     part("conformance", 380, { cores: 0.3 }, ["test/host/conformance/**/*.test.ts"]),
     part("packaging", 580, COMPUTING, ["test/host/packaging/**/*.test.ts"]),
-    // Two parts, because they end last, and one would leave a core idle.
-    { ...part("sim/scenarios", 200, {}, SCENARIOS), ...SIMULATING },
-    { ...part("sim/others", 200, {}, OTHER_SIMULATIONS), ...SIMULATING },
+    // Several parts, because they end last, and one would leave a core idle.
+    { ...part("sim/scenarios", 160, {}, SCENARIOS), ...SIMULATING },
+    { ...part("sim/seeds", 250, {}, SEEDS), ...SIMULATING },
+    { ...part("sim/others", 300, {}, OTHER_SIMULATIONS), ...SIMULATING },
     { ...part("planted", 300, {}, [PLANTED]), ...SIMULATING },
     { ...part("days", 250, {}, [DAYS]), ...SIMULATING },
     part("others", 360, { cores: 0.3 }, [...elsewhere, MARKED]),

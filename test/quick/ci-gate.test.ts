@@ -9,7 +9,7 @@ import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 const EVERY_TIME = [
   ...["quick", "guide"],
   // Ownership.
-  ...["host/sim/scenarios", "host/sim/others", "sim-cuts"],
+  ...["host/sim/scenarios", "host/sim/seeds", "host/sim/others", "sim-cuts"],
   ...["one-owner", "witness", "fencing", "quorum", "maintenance", "addresses"].map(labPair),
   // The guards of files and keys.
   "host/others",
@@ -51,6 +51,14 @@ suite("the gate of continuous integration", () => {
   test("it has ownership, the guards, the guide, the upgrade and all stored states", () => {
     const stored = all.filter((name) => name.startsWith(labPair("released-")));
     assert.deepEqual(outsideOfGate([...EVERY_TIME, "upgrade", "commands", ...stored]), []);
+  });
+
+  test("every simulation waits for the faster Node.js", () => {
+    const program = `import { ciParts } from "./scripts/queue/ci-parts.mjs";
+      for (const { name, after } of ciParts("")) if (after?.includes("node")) console.log(name)`;
+    const waiting = node("--input-type=module", "--eval", program).lines;
+    const simulations = all.filter((name) => /^(sim|host\/(sim|planted|days))/.test(name));
+    assert.deepEqual(waiting, simulations);
   });
 
   test("--all has every file of the lab", () => {
