@@ -26,7 +26,8 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 git archive "$commit" | tar --directory "$work" --extract
 # With other dependencies, the release installs its own.
-if [ -d node_modules ] && cmp --silent package-lock.json "$work/package-lock.json"; then
+list_dependencies() { sed -n '/^    "node_modules\//,$p' "$1/package-lock.json"; }
+if [ -d node_modules ] && cmp --silent <(list_dependencies .) <(list_dependencies "$work"); then
   mkdir "$work/node_modules"
   cp --archive node_modules/* node_modules/{.bin,.package-lock.json} "$work/node_modules/"
   touch "$work/node_modules/.package-lock.json"
