@@ -132,6 +132,7 @@ test                              /usr/bin/python3    python3                pyt
 test                              php-cgi             php-cgi                php-cli
 test                              dehydrated          dehydrated             -
 test                              spin                spin                   -
+test                              tcc                 tcc                    -
 test                              gcc                 gcc                    gcc
 test,routed                       /usr/lib/frr/bgpd   frr                    -
 test,keepalived                   keepalived          keepalived             keepalived

@@ -98,8 +98,10 @@ async function verify(model: string, variant: string): Promise<string> {
   try {
     copyFileSync(`test/host/model/${model}.pml`, join(cwd, "model.pml"));
     await run("spin", ...(variant === "" ? [] : [`-D${variant}`]), "-a", "model.pml");
-    await run("gcc", "-DSAFETY", "-w", "-o", "pan", "pan.c");
-    return (await run("./pan", "-m1000000")).stdout;
+    // Most searches take less time than gcc needs to compile them.
+    await run("tcc", "-DSAFETY", "-w", "-o", "pan", "pan.c");
+    // The hash table begins small, and grows with the states.
+    return (await run("./pan", "-m1000000", "-w20")).stdout;
   } finally {
     rmSync(cwd, { recursive: true, force: true });
   }
