@@ -38,6 +38,8 @@ export interface Written {
   readonly path: string;
   readonly before: string | null;
   readonly after: string | null;
+  /** For a write during a command on a site with rules: the host's files at that moment. */
+  readonly files?: Snapshot;
 }
 
 /** Makes the host as it is after the installation of its packages. */

@@ -133,7 +133,9 @@ export class TestHost {
     if (count > MESSAGES_MAX) this.#product.killDeployer();
     for (const write of this.#around.during.filter((one) => one.host === this.#node)) {
       const written = write.at === count ? this.write(write) : null;
-      if (written !== null) this.#written.push(written);
+      if (written === null) continue;
+      const { hasRules } = this.#own().site;
+      this.#written.push({ ...written, ...(hasRules && { files: disk.takeSnapshot() }) });
     }
     if (this.#strikes(({ kind, at }) => kind !== "fails" && at === count)) void this.#interrupt();
   }

@@ -4,7 +4,7 @@
  */
 import { dirname, resolve } from "node:path";
 import { isWithin } from "../../../base/index.ts";
-import type { Snapshot } from "./host-disk.ts";
+import type { Snapshot, Written } from "./host-disk.ts";
 import type { Snapshots, Violation } from "./judge-files.ts";
 import { RULES_FILE, type Site } from "./random-site.ts";
 import { HOSTS, type Host } from "./random-steps.ts";
@@ -44,6 +44,12 @@ export class StrangerJudge {
       if (isClosed) this.#closed.set(key, folder);
       else this.#public.add(key);
     }
+  }
+
+  /** A file that is written during a command may be public until its host gets the new rule. */
+  noteMeanwhile({ path, files = {} }: Written): void {
+    for (const one of this.#list(files))
+      if (one.path === path && !one.isClosed) this.#public.add(one.key);
   }
 
   /** `editor`: the host of a deployment, whose server has not run the rules on its disk yet. */

@@ -364,6 +364,7 @@ class Player {
     for (const one of written) {
       this.trace.push({ line: `  meanwhile ${renderWrite(one.write)}` });
       this.#note(one);
+      this.#strangers.noteMeanwhile(one);
     }
     if (isDisturbed) this.checked.push(`a fault strikes: ${fault?.kind}`);
     const after = await pair.callBoth("snapshot");
