@@ -51,7 +51,10 @@ export function openContentChanges(file: string, stored: unknown) {
   return openChecked(file, stored, CHANGES);
 }
 
-const BROUGHT = object({ paths: TEXTS, created: TEXTS, adopted: TEXTS });
+const BROUGHT = object({
+  ...{ paths: TEXTS, created: TEXTS, adopted: TEXTS },
+  versions: optional(list(object({ path: TEXT, kind: ENTRY_MEMBERS.kind, content: TEXT }))),
+});
 
 /** An object with the paths that `deploy --from` has handed in. */
 export function openBroughtFiles(file: string, stored: unknown) {

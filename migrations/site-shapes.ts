@@ -55,6 +55,7 @@ export const REVISION = object({
   content: optional(TEXT),
   pages: optional(TEXT),
   brought: optional(TEXT),
+  isFromFolder: optional(TRUE),
   isAlone: optional(TRUE),
 });
 

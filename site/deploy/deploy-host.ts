@@ -170,9 +170,10 @@ export interface Plan {
   readonly untouched?: readonly string[];
   /**
    * Present if the folder of `--from` changes the leader's files. `added`: its paths outside of the
-   * server's folders that the leader lacks, and that an undo removes again.
+   * server's folders that the leader lacks, and that an undo removes again. `edited`: the paths at
+   * which it overwrites an edit.
    */
-  readonly handedIn?: { readonly added: readonly string[] };
+  readonly handedIn?: { readonly added: readonly string[]; readonly edited?: readonly string[] };
 }
 
 /** The members of each request, and its answer. */

@@ -45,6 +45,8 @@ import { refuseUnstaged, type StagedSurvey, surveyStaged } from "./staged-survey
 export interface Folder {
   readonly handed: readonly HandedFile[];
   readonly brought: BroughtFiles;
+  /** See `listLineage`. */
+  readonly lineage: readonly Revision[];
   /** The paths that earlier folders have brought, and this one lacks. */
   readonly dropped: readonly string[];
   /** Those of them to remove, and the packages that own others. */
@@ -72,9 +74,12 @@ export async function readBrought(host: Host, revision?: Revision): Promise<Brou
 export function openFolder(
   { store }: Host,
   { from = "", prunes }: DeployRequest,
-  site: { readonly scope: FileScope; readonly layout: ContentLayout; brought: BroughtFiles },
+  site: Pick<Folder, "brought" | "lineage"> & {
+    readonly scope: FileScope;
+    readonly layout: ContentLayout;
+  },
 ): Folder {
-  const { scope, layout, brought } = site;
+  const { scope, layout, brought, lineage } = site;
   const selected = selectHanded(readFolder(store, from), scope, layout);
   if ("misplaced" in selected) throw refuseFolder(selected.misplaced.why, selected.misplaced.path);
   const { handed } = selected;
@@ -84,7 +89,7 @@ export function openFolder(
   const dropped = brought.paths.filter((path) => !paths.has(path));
   const packages = prunes ? findPackages(dropped) : {};
   const pruned = prunes ? dropped.filter((path) => packages[path] === undefined) : [];
-  return { handed, brought, dropped, pruned, packages };
+  return { handed, brought, lineage, dropped, pruned, packages };
 }
 
 /** The copy of a link belongs to root, so it must not make a user's file part of the site. */

@@ -253,8 +253,11 @@ function replaceFiles(
   const copies = host.node === deployment.leader && !plan.handedIn ? "" : plan.revision.files;
   const isUndo = deployment.stop !== null;
   const isFirst = host.node !== deployment.leader && store.readList(plan.resource).inForce === 0;
-  const known =
-    isFirst && !isUndo ? [] : [plan.inForce, copies].flatMap((one) => store.readFiles(one));
+  // An edit that a folder overwrites is kept, also if the revision in force has it.
+  const edited = new Set(isUndo ? [] : plan.handedIn?.edited);
+  const known = (isFirst && !isUndo ? [] : [plan.inForce, copies])
+    .flatMap((one) => store.readFiles(one))
+    .filter(({ path }) => !edited.has(path));
   const keptFolder = store.keptFolder(plan.resource, plan.revision.number);
   const { scope, files: before } = ownPart(context);
   // An ACME client may have renewed since the plan, above all before an undo after a crash.

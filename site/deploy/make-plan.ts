@@ -131,7 +131,7 @@ export async function makePlan(given: Host, request: DeployRequest) {
     ...(probe && { probe }),
     ...(code.length > 0 && { code: code.slice(0, NAMED_MAX) }),
     ...(isEqual && stale.length === 0 && { untouched: listUntouched(found, request) }),
-    ...(found.pair.isHandedIn && { handedIn: { added: listAdded(found) } }),
+    ...(found.pair.isHandedIn && { handedIn: describeHandedIn(found) }),
   };
   const unread = stale.flatMap((one) => one.unread.paths.map((path) => ({ node: one.node, path })));
   const { objections, unseen, newRoots } = await check(host, plan, {
@@ -182,19 +182,23 @@ async function recordBrought(host: Host, { brought, folder, restored, pair, site
   const files = { before: pair.here.files, after: site.files };
   const all = restored
     ? withRestored(brought, await readBrought(host, restored), files)
-    : withHanded(brought, folder?.handed ?? [], files.before);
+    : folder
+      ? withHanded(brought, folder.handed, files)
+      : brought;
   const kept = withinFiles(all, files.after);
   // A file of a package is reported once, and is the package's again.
   const paths = kept.paths.filter((path) => folder?.packages[path] === undefined);
-  return paths.length + kept.adopted.length === 0
+  return paths.length + kept.adopted.length + (kept.versions?.length ?? 0) === 0
     ? undefined
     : host.store.write({ ...kept, paths });
 }
 
-/** The single files and their folders that the leader gets, and has not had. */
-function listAdded({ pair, site }: Found): readonly string[] {
+function describeHandedIn({ pair, site }: Found): NonNullable<Plan["handedIn"]> {
   const present = byPath(pair.here.files);
-  return site.files.flatMap(({ path, isSingle }) => (isSingle && !present.has(path) ? path : []));
+  return {
+    added: site.files.flatMap(({ path, isSingle }) => (isSingle && !present.has(path) ? path : [])),
+    edited: site.edits.flatMap(({ lost }) => lost.map(({ path }) => path)),
+  };
 }
 
 /** Before the first revision, the leader's files are the site. */

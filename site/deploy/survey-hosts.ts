@@ -48,6 +48,7 @@ import {
   type Survey,
   serverOf,
 } from "./deploy-host.ts";
+import { listLineage, readHistories } from "./folder-history.ts";
 import {
   applyFolder,
   completeRestored,
@@ -83,8 +84,7 @@ export async function surveyHosts(
   const { readAll, singlesOf } = openRevisionReader(store, scope);
   const singles = [...singlesOf(current), ...singlesOf(restored)];
   const brought = await readBrought(host, current);
-  const folder =
-    request.from === undefined ? null : openFolder(host, request, { scope, layout, brought });
+  const folder = await findFolder(host, request, known, { scope, layout, brought });
   const named = listNamed(scope, { brought, folder, restored: readAll(restored?.files) });
   const both = await askBoth(host, request, known, { singles, named, layout, folder });
   const { here, there, staged, begun } = both;
@@ -131,9 +131,11 @@ export async function surveyHosts(
   // A renewal reaches the hosts without a revision, and is no edit.
   const renewed = keepRenewals(store, { wanted: deployed, present: sides.there, keeps: isRenewal });
   const inForce = current === undefined ? "" : store.write(renewed.files);
+  const compared = { hosts: [sides.here, sides.there], wanted: chosen.files };
   const pair: PairSurvey = {
     ...{ ...hosts, texts: listTexts(source), isHandedIn: staged !== null },
     untracked: named.filter((path) => current !== undefined && !recorded.has(path)),
+    ...(folder && { histories: readHistories(store, folder, { scope, recorded, ...compared }) }),
     ...{ revisions: joinRevisions(known.lists), current, restored, gone, removed, isDeployed },
     ...{ deployed: renewed.files, wanted: chosen.files, renewed: chosen.settled },
     readText: (entry) =>
@@ -147,6 +149,22 @@ export async function surveyHosts(
   const shared = applyChanges(common, diffContent(byPath(deployed), byPath(renewed.files)));
   const found = { pair, renewals, server, source, scope, here, there, folder, brought, begun };
   return { ...found, read, owned, inForce, common: shared };
+}
+
+/** The folder of `--from`; null without that option. */
+async function findFolder(
+  host: Host,
+  request: DeployRequest,
+  { lists, current }: Known,
+  site: {
+    readonly scope: FileScope;
+    readonly layout: ContentLayout;
+    readonly brought: BroughtFiles;
+  },
+): Promise<Folder | null> {
+  if (request.from === undefined) return null;
+  const lineage = listLineage(joinRevisions(lists), current);
+  return openFolder(host, request, { ...site, lineage });
 }
 
 /**

@@ -78,7 +78,7 @@ export function showChange(store: RevisionStore, path: string, ...sides: readonl
 /** The text of a file, the target of a link; "" for all else. */
 export function readText(
   store: Pick<RevisionStore, "placeOf">,
-  entry: FileEntry | undefined,
+  entry: Pick<FileEntry, "path" | "kind" | "content"> | undefined,
   bytesMax = TEXT_BYTES_MAX,
 ): string {
   if (entry?.kind !== "file") return entry?.content ?? "";

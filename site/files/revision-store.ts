@@ -24,6 +24,7 @@ import { assert, parseJson } from "../../base/index.ts";
 import { openJsonFile } from "../../linux/json-file.ts";
 import {
   type Opener,
+  openBroughtFiles,
   openContentChanges,
   openDeployment,
   openDrafts,
@@ -58,7 +59,7 @@ export class RevisionStore {
   }
 
   /** The object of an entry or, if it was only listed, the file itself. */
-  placeOf({ path, content }: FileEntry): string {
+  placeOf({ path, content }: Pick<FileEntry, "path" | "content">): string {
     return fs.existsSync(this.pathOf(content)) ? this.pathOf(content) : path;
   }
 
@@ -197,7 +198,10 @@ export class RevisionStore {
     for (const digest of [...needed].filter((one) => this.has(one))) {
       for (const content of listContents(this.readFiles(digest))) needed.add(content);
     }
-    for (const { brought } of lists) if (brought !== undefined) needed.add(brought);
+    for (const digest of new Set(lists.flatMap(({ brought }) => brought ?? []))) {
+      const versions = this.has(digest) ? this.open(digest, openBroughtFiles).versions : [];
+      for (const one of [digest, ...listContents(versions ?? [])]) needed.add(one);
+    }
     for (const digest of lists.flatMap(({ content, pages }) => content || pages || [])) {
       const changes = this.has(digest) ? this.open(digest, openContentChanges) : [];
       for (const one of [digest, ...listContents(changes.flatMap(({ from }) => from ?? []))])
@@ -220,7 +224,9 @@ export class RevisionStore {
 }
 
 /** The objects that these entries need. */
-export function listContents(files: readonly FileEntry[]): readonly string[] {
+export function listContents(
+  files: readonly Pick<FileEntry, "kind" | "content">[],
+): readonly string[] {
   return files.flatMap(({ kind, content }) => (kind === "file" ? [content] : []));
 }
 

@@ -139,7 +139,7 @@ suite("edits of the other host", () => {
       const list = (text: string) => [...tree(text).values()];
       const known = {
         ...{ revision: tree("a=1"), common: tree(common) },
-        readText: ({ content }: FileEntry) => content.replaceAll(",", "\n"),
+        readText: ({ content }: Pick<FileEntry, "content">) => content.replaceAll(",", "\n"),
       };
       assert.deepEqual(listLostEdits(list(there), list(next), known), lost);
     });

@@ -4,6 +4,7 @@
  */
 import {
   type BroughtFiles,
+  type BroughtVersion,
   byPath,
   type FileEntry,
   type FileScope,
@@ -15,11 +16,16 @@ import {
   isInTree,
   sortEntries,
 } from "../../agent/core/deployment/index.ts";
-import { isWithin, listParents } from "../../base/index.ts";
+import { compareText, isWithin, listParents } from "../../base/index.ts";
 import type { ContentLayout } from "./content-layout.ts";
+import { isSameVersion } from "./folder-edits.ts";
 import { isSameEntry } from "./three-way.ts";
 
 export const NOTHING_BROUGHT: BroughtFiles = { paths: [], created: [], adopted: [] };
+
+type PathList = Exclude<keyof BroughtFiles, "versions">;
+/** The leader's files before and after a deployment. */
+type Change = Readonly<Record<"before" | "after", readonly FileEntry[]>>;
 
 /** An entry of the folder. Its mode is that of the checkout, and its owner does not count. */
 export interface HandedFile extends Pick<FileEntry, "path" | "kind" | "content" | "mode"> {
@@ -127,18 +133,24 @@ function chooseMode({ kind, mode, isClosed }: HandedFile, isKey: boolean): numbe
   return (mayRun ? 0o755 : 0o644) & (isClosed ? 0o700 : 0o777);
 }
 
-/** The record after a folder was handed in to a host that had `present`. */
+/** The record after a folder was handed in. */
 export function withHanded(
   former: BroughtFiles,
   handed: readonly HandedFile[],
-  present: readonly FileEntry[],
+  files: Change,
 ): BroughtFiles {
-  const had = byPath(present);
-  const own = handed.flatMap(({ path, kind }) => (kind === "folder" ? [] : path));
+  const [had, has] = [byPath(files.before), byPath(files.after)];
+  const fresh = handed.filter(({ kind }) => kind !== "folder").map(toVersion);
+  const own = fresh.map(({ path }) => path);
   const created = handed.flatMap(({ path }) => (had.has(path) ? [] : path));
   const ofFolders = new Set(former.created);
   const adopted = own.filter((path) => had.get(path)?.isSingle && !ofFolders.has(path));
-  return joinBrought(former, { paths: own, created, adopted });
+  const prunable = new Set(former.paths);
+  const unpruned = (former.versions ?? []).filter(
+    ({ path }) => prunable.has(path) && has.has(path),
+  );
+  const joined = joinBrought(former, { paths: own, created, adopted });
+  return withVersions(joined, [...unpruned, ...fresh]);
 }
 
 /**
@@ -148,26 +160,55 @@ export function withHanded(
 export function withRestored(
   current: BroughtFiles,
   restored: BroughtFiles,
-  files: Readonly<Record<"before" | "after", readonly FileEntry[]>>,
+  files: Change,
 ): BroughtFiles {
   const [before, after] = [byPath(files.before), byPath(files.after)];
   const stays = (path: string): boolean => isSameEntry(before.get(path), after.get(path));
-  return joinBrought(restored, { ...filterBrought(current, stays), adopted: current.adopted });
+  const joined = joinBrought(restored, {
+    ...filterBrought(current, stays),
+    adopted: current.adopted,
+  });
+  const older = restored.versions ?? [];
+  const newer = current.versions ?? [];
+  // The last of these lists that has a path counts. The first is for files of the host's own.
+  return withVersions(joined, [
+    ...newer.flatMap(({ path }) => after.get(path) ?? []).map(toVersion),
+    ...older,
+    ...newer.filter(({ path }) => stays(path)),
+    ...older.filter((one) => isSameVersion(one, after.get(one.path))),
+  ]);
 }
 
-/** The record without the paths that are gone. A file that somebody puts there later is theirs. */
+function toVersion({ path, kind, content }: BroughtVersion): BroughtVersion {
+  return { path, kind, content };
+}
+
+function withVersions(brought: BroughtFiles, all: readonly BroughtVersion[]): BroughtFiles {
+  const versions = [...new Map(all.map((one) => [one.path, one])).values()];
+  return { ...brought, versions: versions.sort((a, b) => compareText(a.path, b.path)) };
+}
+
+/**
+ * The record without the paths that are gone. A file that somebody puts there later is theirs. The
+ * versions stay, because a removal is an edit.
+ */
 export function withinFiles(brought: BroughtFiles, files: readonly FileEntry[]): BroughtFiles {
   const present = byPath(files);
   return filterBrought(brought, (path) => present.has(path));
 }
 
 function filterBrought(brought: BroughtFiles, keeps: (path: string) => boolean): BroughtFiles {
-  const filter = (key: keyof BroughtFiles) => brought[key].filter(keeps);
-  return { paths: filter("paths"), created: filter("created"), adopted: filter("adopted") };
+  const filter = (key: PathList) => brought[key].filter(keeps);
+  return {
+    ...brought,
+    paths: filter("paths"),
+    created: filter("created"),
+    adopted: filter("adopted"),
+  };
 }
 
 function joinBrought(a: BroughtFiles, b: BroughtFiles): BroughtFiles {
-  const join = (key: keyof BroughtFiles) => [...new Set([...a[key], ...b[key]])].sort();
+  const join = (key: PathList) => [...new Set([...a[key], ...b[key]])].sort();
   return { paths: join("paths"), created: join("created"), adopted: join("adopted") };
 }
 

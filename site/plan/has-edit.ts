@@ -27,6 +27,19 @@ export function hasEdit(text: string, edit: Readonly<Record<"from" | "to", strin
   );
 }
 
+/** True if `text` has a place of the base as it was, although the edit has changed that place. */
+export function lacksEdit(text: string, edit: Readonly<Record<"from" | "to", string>>): boolean {
+  const base = splitLines(edit.from);
+  const [theirs, ours] = [edit.to, text].map((one) => listHunks(base, splitLines(one)));
+  if (!theirs || !ours) return false;
+  const isRemoved = (at: number): boolean => ours.some(({ start, end }) => start <= at && at < end);
+  return theirs.some(({ start, end }) =>
+    start === end
+      ? !ours.some((own) => own.start <= start && start <= own.end)
+      : base.slice(start, end).some((_, offset) => !isRemoved(start + offset)),
+  );
+}
+
 /** Our hunk may do more, but their lines have to end up in the same block. */
 function covers(ours: Hunk, theirs: Hunk, base: readonly string[]): boolean {
   if (ours.start > theirs.start || ours.end < theirs.end) return false;

@@ -17,7 +17,7 @@ interface Numbering
   readonly current: Revision | undefined;
   readonly restored: Revision | undefined;
   readonly lists: readonly RevisionList[];
-  readonly request: Pick<DeployRequest, "by" | "isAlone">;
+  readonly request: Pick<DeployRequest, "by" | "isAlone" | "from">;
   /** The digest of its `BroughtFiles`. */
   readonly brought?: string | undefined;
   /** True: it only brings the other host a revision that this one has deployed alone. */
@@ -77,6 +77,7 @@ export function listRevisions(
     ...(patch !== undefined &&
       (configCount === 0 ? { content: patch } : { content: "", pages: patch })),
     ...(given.brought && { brought: given.brought }),
+    ...(request.from !== undefined && { isFromFolder: true }),
     ...(request.isAlone && { isAlone: true }),
     ...(changes.length > NAMED_MAX && { configCount }),
     ...(given.undefinedNames.length === 0 ? {} : { undefinedNames: given.undefinedNames }),

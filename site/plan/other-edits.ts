@@ -1,6 +1,7 @@
 /** Finds the edits of the configuration that a deployment would overwrite, or a rollback keeps. */
 
 import {
+  type BroughtVersion,
   byPath,
   type FileEntry,
   type KeyedEntry,
@@ -31,7 +32,7 @@ const EMPTY = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 export interface Bases extends Shared<FileEntry> {
   readonly revision: Files;
   /** "" if it is not at hand. */
-  readonly readText: (entry: FileEntry) => string;
+  readonly readText: (entry: BroughtVersion) => string;
 }
 
 /** The paths at which `next` would undo a host's edit. One that was never shared has no edit. */
@@ -41,10 +42,6 @@ export function listLostEdits(
   known: Bases,
 ) {
   const [theirs, ours] = [byPath(present), byPath(next)];
-  const read = (entry: State): string | null => {
-    if (entry === undefined || entry.content === EMPTY) return "";
-    return (entry.kind === "file" && known.readText(entry)) || null;
-  };
   const isLost = (path: string): boolean => {
     const [their, our, base] = [theirs.get(path), ours.get(path), chooseBase(path, known)];
     if (!hasBase(path, known) || (their?.kind === "folder" && their.isSingle)) return false;
@@ -52,13 +49,30 @@ export function listLostEdits(
     if (who === "here" || who === "neither" || isSameButForTime(their, base)) return false;
     if (their?.kind !== "file" || our?.kind !== "file") return true;
     if (their.mode !== our.mode || their.owner !== our.owner) return true;
-    // No copy exists of a base that another tool has put on both hosts, so the edit is unknown.
-    const [from = null, to = null, text = null] = [base, their, our].map(read);
-    return from === null || to === null || text === null || !hasEdit(text, { from, to });
+    return !keepsEdit(our, { from: base, to: their }, known.readText);
   };
   return listChanges(present, next)
     .map(({ path }) => path)
     .filter((path) => !isByProduct(path) && isLost(path));
+}
+
+/** True if a file has all the lines of an edit that another copy of it has got. */
+export function keepsEdit(
+  file: BroughtVersion | undefined,
+  edit: Readonly<Record<"from" | "to", BroughtVersion | undefined>>,
+  readText: Bases["readText"],
+): boolean {
+  if (file === undefined || edit.to === undefined) return false;
+  // No copy exists of a base that another tool has put on both hosts, so the edit is unknown.
+  const from = edit.from === undefined ? "" : readKnownText(edit.from, readText);
+  const [to, text] = [readKnownText(edit.to, readText), readKnownText(file, readText)];
+  return from !== null && to !== null && text !== null && hasEdit(text, { from, to });
+}
+
+/** Null for a link, and for a file whose text is not at hand. */
+export function readKnownText(entry: BroughtVersion, readText: Bases["readText"]): string | null {
+  if (entry.content === EMPTY) return "";
+  return (entry.kind === "file" && readText(entry)) || null;
 }
 
 /** True for two versions of a file of the configuration that differ only in comments. */

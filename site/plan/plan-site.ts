@@ -16,6 +16,7 @@ import { compareText, isWithin } from "../../base/index.ts";
 import { isByProduct } from "./by-products.ts";
 import { chooseUnmet } from "./choose-unmet.ts";
 import type { ContentChange } from "./content-changes.ts";
+import { listUndoneEdits, type PathHistory } from "./folder-edits.ts";
 import {
   type Bases,
   differInComments,
@@ -75,6 +76,8 @@ export interface PairSurvey {
   readonly wanted: readonly FileEntry[];
   /** True: a folder has changed `wanted`, so this host gets new files too. */
   readonly isHandedIn?: boolean;
+  /** For the paths that a folder changes on either host. */
+  readonly histories?: ReadonlyMap<string, PathHistory>;
   /** Paths that were handed in, and that the stored list of the revision in force lacks. */
   readonly untracked?: readonly string[];
   /** The paths that the choice of certificates has settled. */
@@ -88,7 +91,7 @@ export interface PairSurvey {
   /** The files that the server reads as text. */
   readonly texts: ReadonlySet<string>;
   /** The text of a file; "" if it is not at hand. */
-  readonly readText: (entry: FileEntry) => string;
+  readonly readText: Bases["readText"];
   /** Absent if the site has none. */
   readonly content?: ContentSurvey;
   /** For a rollback, the deployments since the restored revision, oldest first. */
@@ -142,6 +145,18 @@ export function planSite(surveyed: PairSurvey, common: Files, request: SiteReque
   const edited = areBothEdited ? [] : restored ? [here, there] : [there];
   const basesOf = ({ base }: SurveyedHost): Bases =>
     base === undefined ? known : { revision: byPath(own(base)), common: new Map(), readText };
+  const undone = listUndone(survey, next, gone);
+  const edits = [
+    ...edited.map((one) => ({
+      node: one.node,
+      ...withUntracked(findEdits(one.files, next, basesOf(one)), survey, changes),
+    })),
+    // The leader's edits have not served, so a rollback does not return to them.
+    ...(survey.isHandedIn ? [here] : []).map((one) => ({
+      node: one.node,
+      ...{ ...findEdits(one.files, next, basesOf(one)), wasOnBoth: false },
+    })),
+  ];
   return {
     ...{ files, gone, areBothEdited },
     content: withUnmet(content, surveyed, { ...request, hasChanges: changes.length > 0 }),
@@ -149,19 +164,28 @@ export function planSite(surveyed: PairSurvey, common: Files, request: SiteReque
     changes,
     base: onHost?.files ?? (areBothEdited ? inForce : next),
     later: [...later].filter((path) => !isByProduct(path)),
-    edits: [
-      ...edited.map((one) => ({
-        node: one.node,
-        ...withUntracked(findEdits(one.files, next, basesOf(one)), survey, changes),
-      })),
-      // The leader's edits have not served, so a rollback does not return to them.
-      ...(survey.isHandedIn ? [here] : []).map((one) => ({
-        node: one.node,
-        ...{ ...findEdits(one.files, next, basesOf(one)), wasOnBoth: false },
-      })),
-    ],
-    conflicts: isProtected ? listConflicts(survey, next, basesOf) : [],
+    edits: edits.map((one) => {
+      const own = undone.flatMap(({ node, ...change }) => (node === one.node ? change : []));
+      return { ...one, lost: joinChanges(one.lost, own) };
+    }),
+    conflicts: isProtected ? [...listConflicts(survey, next, basesOf), ...undone] : [],
   };
+}
+
+/** The edits that a folder would undo. A host that lacks the revision in force is only behind. */
+function listUndone(
+  { here, there, histories = new Map(), readText }: PairSurvey,
+  files: readonly FileEntry[],
+  gone: readonly string[],
+) {
+  return [here, there]
+    .filter(({ isCurrent }) => isCurrent)
+    .flatMap(({ node, files: present }) =>
+      listUndoneEdits(present, { files, gone }, histories, readText).map((one) => ({
+        node,
+        ...one,
+      })),
+    );
 }
 
 function joinChanges(a: readonly FileChange[], b: readonly FileChange[]): FileChange[] {

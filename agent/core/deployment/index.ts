@@ -70,6 +70,7 @@ export {
   addDraft,
   applyDraft,
   type BroughtFiles,
+  type BroughtVersion,
   blamesEdit,
   byPath,
   compareEntries,

@@ -96,6 +96,8 @@ export interface Revision {
   readonly pages?: string;
   /** The digest of its `BroughtFiles`. Absent: it has none. */
   readonly brought?: string;
+  /** It was made by `deploy --from`. Older revisions do not say so. */
+  readonly isFromFolder?: true;
   /** It was deployed while the other host was offline. */
   readonly isAlone?: true;
 }
@@ -108,7 +110,15 @@ export interface BroughtFiles {
   readonly created: readonly string[];
   /** The single files that existed before they were handed in. No rollback removes them. */
   readonly adopted: readonly string[];
+  /**
+   * Each file and link as the last folder had it, also if somebody has removed it since. Older
+   * records lack this.
+   */
+  readonly versions?: readonly BroughtVersion[];
 }
+
+/** A file or link of a folder. */
+export type BroughtVersion = Pick<FileEntry, "path" | "kind" | "content">;
 
 /** The revisions of one resource on one host, oldest first. */
 export interface RevisionList {

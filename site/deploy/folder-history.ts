@@ -1,0 +1,112 @@
+/** Collects the earlier versions against which the edits of a folder's paths are judged. */
+import {
+  type BroughtVersion,
+  byPath,
+  type FileEntry,
+  type FileScope,
+  isContent,
+  type Revision,
+} from "../../agent/core/deployment/index.ts";
+import { openContentChanges } from "../../migrations/index.ts";
+import { keepRenewals, listWay } from "../certificates/renewals.ts";
+import type { RevisionStore } from "../files/revision-store.ts";
+import { isSameVersion, type PathHistory } from "../plan/folder-edits.ts";
+import type { Folder } from "./from-folder.ts";
+
+type Files = ReadonlyMap<string, FileEntry>;
+
+/** The pair that gets the folder. */
+interface Receiving {
+  readonly scope: FileScope;
+  /** The files of each host, and those that both are to have. */
+  readonly hosts: readonly (readonly FileEntry[])[];
+  readonly wanted: readonly FileEntry[];
+  /** The stored files of the revision in force. */
+  readonly recorded: Files;
+}
+
+/** The histories of the paths that the folder changes on a host. */
+export function readHistories(
+  store: RevisionStore,
+  { handed, pruned, brought, lineage }: Folder,
+  { scope, hosts, wanted, recorded }: Receiving,
+): ReadonlyMap<string, PathHistory> {
+  const [next, sides] = [byPath(wanted), hosts.map(byPath)];
+  const changed = [
+    ...handed.flatMap(({ path, kind }) => (kind === "folder" ? [] : path)),
+    ...pruned,
+  ].filter((path) => sides.some((files) => !isSameVersion(files.get(path), next.get(path))));
+  if (changed.length === 0) return new Map();
+  const renewed = new Set(hosts.flatMap((present) => listRenewed(store, present, wanted)));
+  const paths = changed.filter((path) => !renewed.has(path));
+  const versions = new Map(brought.versions?.map((one) => [one.path, one]));
+  const ofFolders = new Set(brought.paths);
+  const isKnown = (path: string): boolean => versions.has(path) && ofFolders.has(path);
+  const former = listFormerVersions(
+    store,
+    lineage,
+    paths.filter((path) => !isKnown(path)),
+  );
+  const describe = (path: string): PathHistory => ({
+    // A record without versions still tells that no folder is newer than the revision in force.
+    brought: versions.get(path) ?? (ofFolders.has(path) ? recorded.get(path) : undefined),
+    former: former.get(path) ?? [],
+    mayHaveGrown: !isKnown(path) && isContent(scope, path),
+  });
+  return new Map(paths.map((path) => [path, describe(path)]));
+}
+
+/** A renewal is no edit, so a still later certificate may replace it, with its key and chain. */
+function listRenewed(
+  store: RevisionStore,
+  present: readonly FileEntry[],
+  wanted: readonly FileEntry[],
+): readonly string[] {
+  const files = byPath(present);
+  return keepRenewals(store, { wanted, present, keeps: () => false })
+    .rivals.flatMap(({ rivalry, paths }) => (rivalry.isSuccessor ? paths : []))
+    .flatMap((path) => listWay(files, path).map((one) => one.path));
+}
+
+/** The revision in force and those that have led to it, newest first. None was rolled back. */
+export function listLineage(
+  revisions: readonly Revision[],
+  current: Revision | undefined,
+): readonly Revision[] {
+  if (current === undefined) return [];
+  const before = revisions.find(({ number }) => number === (current.restores || current.replaces));
+  // What a host had before the first deployment is no version of the site.
+  const isOfSite = before !== undefined && (before.state !== "found" || before.replaces !== 0);
+  const isOlder = isOfSite && before.number < current.number;
+  return [current, ...(isOlder ? listLineage(revisions, before) : [])];
+}
+
+/** The versions of each path in these revisions, back to its last change by a folder. */
+function listFormerVersions(
+  store: RevisionStore,
+  lineage: readonly Revision[],
+  paths: readonly string[],
+): ReadonlyMap<string, readonly BroughtVersion[]> {
+  const versions = new Map(paths.map((path): [string, BroughtVersion[]] => [path, []]));
+  const open = new Set(paths);
+  const add = (entry: FileEntry | null | undefined): void => {
+    const known = entry && entry.kind !== "folder" && versions.get(entry.path);
+    if (known && !known.some((one) => isSameVersion(one, entry))) known.push(entry);
+  };
+  let ofFolder: Files | null = null;
+  for (const revision of lineage) {
+    if (open.size === 0 || !store.has(revision.files)) break;
+    const files = byPath(store.readFiles(revision.files));
+    for (const path of open) {
+      if (ofFolder && !isSameVersion(ofFolder.get(path), files.get(path))) open.delete(path);
+      else add(files.get(path));
+    }
+    const patch = revision.restores === 0 && (revision.content || revision.pages);
+    for (const { path, from } of patch && store.has(patch)
+      ? store.open(patch, openContentChanges)
+      : [])
+      if (open.has(path)) add(from);
+    ofFolder = revision.isFromFolder ? files : null;
+  }
+  return versions;
+}
