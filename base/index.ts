@@ -39,6 +39,7 @@ export {
   isValidAt,
   type Validity,
 } from "./certificate-order.ts";
+export { SHORT_COMMIT_LENGTH, tellCommit } from "./commit-words.ts";
 export {
   CLOSES_POOLS_META,
   DRAIN_LIMIT_META,

@@ -53,7 +53,9 @@ export function openContentChanges(file: string, stored: unknown) {
 
 const BROUGHT = object({
   ...{ paths: TEXTS, created: TEXTS, adopted: TEXTS },
-  versions: optional(list(object({ path: TEXT, kind: ENTRY_MEMBERS.kind, content: TEXT }))),
+  versions: optional(
+    list(object({ path: TEXT, kind: ENTRY_MEMBERS.kind, content: TEXT, to: optional(TEXT) })),
+  ),
 });
 
 /** An object with the paths that `deploy --from` has handed in. */

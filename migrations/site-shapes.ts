@@ -2,6 +2,7 @@
 import {
   COUNT,
   choice,
+  FLAG,
   list,
   NUMBER,
   nullable,
@@ -56,6 +57,7 @@ export const REVISION = object({
   pages: optional(TEXT),
   brought: optional(TEXT),
   isFromFolder: optional(TRUE),
+  commit: optional(object({ id: TEXT, subject: TEXT, hasUncommittedChanges: FLAG })),
   isAlone: optional(TRUE),
 });
 

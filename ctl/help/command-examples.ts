@@ -49,6 +49,7 @@ export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["resource deploy", "put the files of this host on both, the standby first"],
     ["resource deploy webserver", "the same in a pair with several servers"],
     ["resource deploy --from site --prune", "deploy the files of the checkout ./site"],
+    ["resource deploy --from . --to /etc/nginx", "deploy a checkout of the server's folder"],
   ],
   "resource rollback": [
     ["resource rollback", "undo the last deployment's changes of the configuration"],

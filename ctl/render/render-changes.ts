@@ -9,8 +9,9 @@ type Change = ShownPlan["changes"][number];
 /** Without `isFull` they fit a screen. */
 export function renderChanges(plan: ShownPlan, isFull: boolean): readonly string[] {
   const { changes, changeCount, content = [], newRoots = [] } = plan;
-  const roots = newRoots.map(renderRoot);
-  if (isFull) return [...changes.flatMap((one) => renderChange(one, one.lines)), ...roots];
+  // No limit applies to these.
+  const remarks = [...(plan.modes ?? []).map(renderMode), ...newRoots.map(renderRoot)];
+  if (isFull) return [...changes.flatMap((one) => renderChange(one, one.lines)), ...remarks];
   const pageCount = content.reduce((sum, one) => sum + countOf(one), 0);
   const files = changes.filter(({ isContent }) => !isContent).slice(0, SHOWN_MAX.files);
   const pages = changes.filter(({ isContent }) => isContent);
@@ -26,7 +27,7 @@ export function renderChanges(plan: ShownPlan, isFull: boolean): readonly string
           `  Content, ${pageCount} changes; --full shows them:`,
           ...firstLines(content.map(renderFolder), SHOWN_MAX.folders).map((line) => `    ${line}`),
         ]),
-    ...roots,
+    ...remarks,
   ];
 }
 
@@ -57,6 +58,10 @@ function renderFolder({ folder, added, changed, access, removed }: FolderChanges
 
 function countOf({ added, changed, access, removed }: FolderChanges): number {
   return added + changed + access + removed;
+}
+
+function renderMode({ path, before, after }: NonNullable<ShownPlan["modes"]>[number]): string {
+  return `Mode and owner of ${path}: ${after}${before ? `, was ${before}` : ""}`;
 }
 
 function renderRoot({ word, files, bytes }: NewRoot): string {

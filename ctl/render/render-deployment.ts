@@ -3,10 +3,7 @@
 import {
   type DeployNews,
   type DeployStop,
-  type FolderFault,
   isBeforePairing,
-  REVISION_BYTES_MAX,
-  REVISION_FILES_MAX,
   type Revision,
   type ShownDraft,
   type ShownPlan,
@@ -15,8 +12,9 @@ import {
   tellDraft,
   type Unseen,
 } from "../../agent/core/deployment/index.ts";
-import { coversPath, groupBy, shellWord, visibleLine } from "../../base/index.ts";
+import { coversPath, groupBy, shellWord, tellCommit, visibleLine } from "../../base/index.ts";
 import { firstLines, renderChanges } from "./render-changes.ts";
+import { LIMITS, renderFolderFault, renderLeftOut } from "./render-folder.ts";
 import {
   hasLeftDifferences,
   renderInclude,
@@ -49,45 +47,9 @@ const INPUT_STOPS: readonly StopCode[] = [
   "notContent",
   "namesHost",
   "badSource",
+  "gitFailed",
   "notAlone",
 ];
-
-const FULL_PATHS =
-  "Expected files under their full paths, as in FOLDER/etc/httpd/conf.d/shop.conf.";
-/** The end of a sentence about a path, and what to do. */
-const FOLDER_FAULTS: Readonly<Record<FolderFault, (id: string) => readonly string[]>> = {
-  noFolder: () => ["is not a folder with a site.", FULL_PATHS],
-  empty: () => ["has no files, apart from those at its top.", FULL_PATHS],
-  large: () => [`has more than ${LIMITS}.`, "Publish large content with another tool."],
-  special: () => ["cannot be copied.", "Expected a file, link or folder with a name in UTF-8."],
-  linkAtTop: () => ["is a link, and no link is followed.", "Put the folder itself there."],
-  outside: (id) => [
-    "is outside of the site.",
-    `Expected a path in the server's folder or in deploy_include; see: lbctl resource files ${id}`,
-  ],
-  unread: () => [
-    "is outside of the site, because the configuration does not refer to it.",
-    "Take it out of the folder, or add it to deploy_include.",
-  ],
-  excluded: () => [
-    "is never deployed, as by deploy_exclude or drift-ignore.",
-    "Take it out of the folder.",
-  ],
-  data: () => ["lies where the server writes, or on shared storage.", "Take it out of the folder."],
-  release: () => [
-    "lies behind the link that selects a release.",
-    "Take it out of the folder, and publish it with the release.",
-  ],
-  kind: () => [
-    "is a folder in one place, and a file or link in the other.",
-    "Remove it from this host and deploy that first.",
-  ],
-  behindLink: () => ["is a link on this host.", "Put the files under the path that it leads to."],
-  foreignLink: () => [
-    "is a link that leads out of the site.",
-    "Expected a target in the site, by the path that it has on the host, or a file that root owns.",
-  ],
-};
 
 const ANSWERS: Readonly<Record<string, string>> = {
   ok: "a connection",
@@ -102,7 +64,6 @@ const ANSWERS: Readonly<Record<string, string>> = {
   wrongName: "a certificate for another name",
 };
 
-const LIMITS = `${REVISION_FILES_MAX} files or ${REVISION_BYTES_MAX / 1e6} MB`;
 /** Stops that `--force` overrules. */
 const DOUBTFUL: readonly StopCode[] = [
   "badCertificate",
@@ -230,15 +191,16 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
       (detail === "1" ? "." : ` and ${Number(detail) - 1} more.`),
     "Make that edit in the folder too, or add --overwrite to discard it.",
   ],
-  badSource: ({ subject, detail }, id) => {
-    const words = Object.entries(FOLDER_FAULTS).find(([fault]) => fault === detail)?.[1];
-    const [cause = "is refused.", ...advice] = words?.(id) ?? [];
-    return [`--from: "${subject}" ${cause}`, ...advice];
-  },
+  badSource: renderFolderFault,
+  gitFailed: ({ subject, detail = "" }) => [
+    `--from: Git cannot read "${subject}" ${detail.replace(/\.$/, "")}.`,
+    "A checkout needs the program git, and an owner who can read all of it.",
+  ],
   cannotStage: ({ node }) => [
     `${node} cannot test files outside of its live folders.`,
-    "That needs an overlay mount, and no other mount inside the server's folders. " +
-      "Edit the files in place, and deploy without --from.",
+    "That needs the kernel module overlay, and no other mount inside the server's folders.",
+    `Allow the module in /etc/modprobe.d and run "modprobe overlay" on ${node}, ` +
+      "or edit the files in place and deploy without --from.",
   ],
   oldPeer: ({ node, subject }) => [
     `${node} runs a release that does not have ${subject}.`,
@@ -437,9 +399,13 @@ export function renderDone(news: DeployNews & { kind: "done" }, id: string, with
     : [`${head} is in force on both hosts.`, ...unseen].join(" ");
 }
 
-/** The files that stay, although the revision or the folder of `--from` lacks them. */
+/** The files that stay although they are not deployed, and the parts of a folder that are not. */
 export function renderUnremoved(
-  { owned = [], unpruned = [] }: Partial<Pick<ShownPlan, "owned" | "unpruned">>,
+  {
+    owned = [],
+    unpruned = [],
+    leftOut = [],
+  }: Partial<Pick<ShownPlan, "owned" | "unpruned" | "leftOut">>,
   isFull: boolean,
 ): readonly string[] {
   return [
@@ -447,6 +413,7 @@ export function renderUnremoved(
       ({ node, path, by }) => `Not removed on ${node}, because the package ${by} owns it: ${path}`,
     ),
     unpruned.map((path) => `No longer in the folder, and stays without --prune: ${path}`),
+    renderLeftOut(leftOut, isFull),
   ].flatMap((lines) => (isFull ? lines : firstLines(lines, REMARKS_SHOWN)));
 }
 
@@ -546,7 +513,7 @@ export function renderRevisions(list: {
 }): string {
   if (list.revisions.length === 0) return `${list.resource} has never been deployed.`;
   const lines = list.revisions.toReversed().flatMap((one) => {
-    const { number, state, node, by, restores, changes, changeCount } = one;
+    const { number, state, node, by, restores, changes, changeCount, commit } = one;
     const shown = number === list.inForce ? "in force" : state;
     const when = isBeforePairing(one) ? ", before it got the site" : "";
     const who = state === "found" ? `on ${node}${when}` : by;
@@ -557,6 +524,9 @@ export function renderRevisions(list: {
       [String(number).padStart(3), shown.padEnd(8), renderWallTime(one.atWallMs), who + back].join(
         "  ",
       ),
+      ...(commit
+        ? [`     ${tellCommit(commit.id, commit.subject, commit.hasUncommittedChanges)}`]
+        : []),
       ...[...named, ...(more > 0 ? [`and ${more} more`] : [])].map((line) => `     ${line}`),
     ];
   });

@@ -76,12 +76,18 @@ suite("a folder and the edits on the hosts", () => {
     await site.pass();
   });
 
-  test("an edited file is not pruned", async () => {
+  test("an edited file is not pruned, and becomes the hosts' own without --prune", async () => {
     await site.pass();
     await site.deployByHand({ "www/orders": "id\n1\n" });
     site.write({ "www/orders": null });
-    await site.pass({ prunes: false });
     await expectStop("www/orders");
+    await site.pass({ prunes: false });
+    site.write({ "conf/main": "2" });
+    await site.pass();
+    site.pair.put("ip1", { "www/orders": "id\n1\n2\n" });
+    await site.deployByHand({ "conf/other": "1" });
+    for (const _ of [1, 2]) await site.rollBack();
+    assert.deepEqual(site.read(["www/orders", "conf/main"]), ["id\n1\n2\n", "1"]);
   });
 
   test("--overwrite names and keeps a deployed edit, and a rollback protects it", async () => {

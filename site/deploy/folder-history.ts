@@ -1,5 +1,6 @@
 /** Collects the earlier versions against which the edits of a folder's paths are judged. */
 import {
+  type BroughtFiles,
   type BroughtVersion,
   byPath,
   type FileEntry,
@@ -10,10 +11,18 @@ import {
 import { openContentChanges } from "../../migrations/index.ts";
 import { keepRenewals, listWay } from "../certificates/renewals.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
+import { type ClosedFile, type HandedFile, listClosed } from "../plan/choose-access.ts";
 import { isSameVersion, type PathHistory } from "../plan/folder-edits.ts";
-import type { Folder } from "./from-folder.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
+
+/** A folder, with the files that it prunes, and what is on record of earlier ones. */
+interface Handing {
+  readonly handed: readonly HandedFile[];
+  readonly pruned: readonly string[];
+  readonly brought: BroughtFiles;
+  readonly lineage: readonly Revision[];
+}
 
 /** The pair that gets the folder. */
 interface Receiving {
@@ -28,7 +37,7 @@ interface Receiving {
 /** The histories of the paths that the folder changes on a host. */
 export function readHistories(
   store: RevisionStore,
-  { handed, pruned, brought, lineage }: Folder,
+  { handed, pruned, brought, lineage }: Handing,
   { scope, hosts, wanted, recorded }: Receiving,
 ): ReadonlyMap<string, PathHistory> {
   const [next, sides] = [byPath(wanted), hosts.map(byPath)];
@@ -79,6 +88,21 @@ export function listLineage(
   const isOfSite = before !== undefined && (before.state !== "found" || before.replaces !== 0);
   const isOlder = isOfSite && before.number < current.number;
   return [current, ...(isOlder ? listLineage(revisions, before) : [])];
+}
+
+/** The closed files that these revisions have removed. A later commit may bring them back. */
+export function listRemovedClosed(
+  store: RevisionStore,
+  lineage: readonly Revision[],
+): readonly ClosedFile[] {
+  return lineage.slice(1).flatMap(({ files }, at) => {
+    const changes = lineage[at]?.changes ?? [];
+    const removed = new Set(changes.flatMap(({ path, how }) => (how === "removed" ? path : [])));
+    if (removed.size === 0 || !store.has(files)) return [];
+    return listClosed(store.readFiles(files), (path) => removed.has(path)).filter(
+      ({ isGone }) => isGone,
+    );
+  });
 }
 
 /** The versions of each path in these revisions, back to its last change by a folder. */

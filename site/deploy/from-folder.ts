@@ -1,6 +1,7 @@
 /** The part of a survey that concerns the folder of `deploy --from`, and earlier folders. */
 
 import * as fs from "node:fs";
+import { dirname } from "node:path";
 import {
   type BroughtFiles,
   byPath,
@@ -13,24 +14,33 @@ import {
   listChanges,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
-import { isWithin } from "../../base/index.ts";
+import { childrenOf } from "../../agent/shell/host-lists.ts";
+import { groupBy, isWithin, listParents } from "../../base/index.ts";
 import { findPackages } from "../../linux/find-packages.ts";
-import { openOwnerNames } from "../../linux/host-checks/index.ts";
+import { openOwnerNames, readText as readFile } from "../../linux/host-checks/index.ts";
 import { openBroughtFiles } from "../../migrations/index.ts";
+import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { isRenewal, keepRenewals } from "../certificates/renewals.ts";
+import { findKey } from "../files/find-secrets.ts";
+import { readText } from "../files/read-changes.ts";
 import { readBytes } from "../files/read-entry.ts";
-import { findKey, readFolder, refuseFolder } from "../files/read-folder.ts";
+import { type ReadFolder, readFolder, refuseFolder } from "../files/read-folder.ts";
 import { isOwn, lstatOf, realOf } from "../files/real-paths.ts";
+import type { RevisionStore } from "../files/revision-store.ts";
 import { Stopped } from "../files/stopped.ts";
+import { findTree, type SiteSource } from "../inventory/index.ts";
+import { type HandedFile, listClosed } from "../plan/choose-access.ts";
 import { type ContentLayout, targetOfLink } from "../plan/content-layout.ts";
 import {
   applyHanded,
   fillGaps,
-  type HandedFile,
+  listBroughtTo,
+  listReleased,
   NOTHING_BROUGHT,
   pickWithFolders,
   selectHanded,
 } from "../plan/hand-in.ts";
+import { NAMED_MAX } from "../plan/list-revisions.ts";
 import {
   ask,
   fetchObjects,
@@ -39,17 +49,22 @@ import {
   isStillStored,
   type Survey,
 } from "./deploy-host.ts";
+import { listRemovedClosed } from "./folder-history.ts";
 import { refuseUnstaged, type StagedSurvey, surveyStaged } from "./staged-survey.ts";
 
 /** A folder that is handed in, after its paths were checked. */
-export interface Folder {
+export interface Folder extends Pick<ReadFolder, "leftOut" | "commit"> {
   readonly handed: readonly HandedFile[];
+  /** The place where it belongs; "": it has full paths. */
+  readonly to: string;
   readonly brought: BroughtFiles;
   /** See `listLineage`. */
   readonly lineage: readonly Revision[];
-  /** The paths that earlier folders have brought, and this one lacks. */
+  /** The paths that earlier folders for that place have brought, and this one lacks. */
   readonly dropped: readonly string[];
-  /** Those of them to remove, and the packages that own others. */
+  /** Such paths that it lacks only because it is a sparse checkout. They are not dropped. */
+  readonly withheld: readonly string[];
+  /** The dropped paths to remove, and the packages that own others. */
   readonly pruned: readonly string[];
   readonly packages: Readonly<Record<string, string>>;
 }
@@ -70,26 +85,96 @@ export async function readBrought(host: Host, revision?: Revision): Promise<Brou
   return host.store.open(digest, openBroughtFiles);
 }
 
-/** Reads the folder. Throws for a path that is not of the site. */
-export function openFolder(
-  { store }: Host,
-  { from = "", prunes }: DeployRequest,
-  site: Pick<Folder, "brought" | "lineage"> & {
-    readonly scope: FileScope;
-    readonly layout: ContentLayout;
-  },
-): Folder {
-  const { scope, layout, brought, lineage } = site;
-  const selected = selectHanded(readFolder(store, from), scope, layout);
-  if ("misplaced" in selected) throw refuseFolder(selected.misplaced.why, selected.misplaced.path);
-  const { handed } = selected;
+/** The site that gets a folder. */
+interface Receiving extends Pick<Folder, "brought" | "lineage"> {
+  readonly scope: FileScope;
+  readonly layout: ContentLayout;
+  readonly source: SiteSource;
+}
+
+/** Reads the folder. Throws for a path that cannot be deployed. */
+export function openFolder({ store }: Host, request: DeployRequest, site: Receiving): Folder {
+  const { from = "", to = "", prunes } = request;
+  const { scope, brought, lineage } = site;
+  const { handed, leftOut, sparse, commit } = withExample(site.source, () =>
+    readHanded(store, { from, to }, site),
+  );
   const astray = handed.find((one) => one.kind === "link" && leadsAstray(one, scope, from));
   if (astray !== undefined) throw refuseFolder("foreignLink", astray.path);
-  const paths = new Set(handed.map(({ path }) => path));
-  const dropped = brought.paths.filter((path) => !paths.has(path));
+  // A file that has become a folder is dropped too.
+  const paths = new Set(handed.flatMap(({ path, kind }) => (kind === "folder" ? [] : path)));
+  const absent = new Set(sparse);
+  const isAbsent = (path: string) => [...listParents(path), path].some((one) => absent.has(one));
+  const withheld =
+    absent.size === 0 ? [] : (brought.versions ?? []).map(({ path }) => path).filter(isAbsent);
+  const dropped = listBroughtTo(brought, to).filter((path) => !paths.has(path) && !isAbsent(path));
   const packages = prunes ? findPackages(dropped) : {};
   const pruned = prunes ? dropped.filter((path) => packages[path] === undefined) : [];
-  return { handed, brought, lineage, dropped, pruned, packages };
+  const named = [...groupBy(leftOut, ({ why }) => why).values()].flatMap((all) =>
+    all.slice(0, NAMED_MAX),
+  );
+  return {
+    handed,
+    to,
+    commit,
+    leftOut: named,
+    withheld,
+    brought,
+    lineage,
+    dropped,
+    pruned,
+    packages,
+  };
+}
+
+function readHanded(
+  store: RevisionStore,
+  { from, to }: Readonly<Record<"from" | "to", string>>,
+  { scope, layout, source, brought }: Receiving,
+) {
+  const places = [...scope.trees, ...scope.shared, ...(scope.content ?? []), ...layout.switches];
+  if (!places.some((top) => isWithin(top, to) || isWithin(to, top)))
+    throw refuseFolder("badPlace", to);
+  const place = {
+    ...{ folder: from, to, scope, switches: layout.switches, own: source.configs.map(findTree) },
+    named: pathsOf(source.paths ?? [], "root", "config", "loaded", "data", "certificate", "key"),
+    needed: listBroughtTo(brought, to),
+  };
+  const first = readFolder(store, place);
+  const used = isInTree(scope, to) ? listUsed(store, first, to) : [];
+  const read =
+    used.length === 0 ? first : readFolder(store, { ...place, needed: [...place.needed, ...used] });
+  const selected = selectHanded(read.files, scope, layout);
+  if ("misplaced" in selected) throw refuseFolder(selected.misplaced.why, selected.misplaced.path);
+  return { ...read, ...selected };
+}
+
+/** The parts that look like a repository's tools, but to which its configuration refers. */
+function listUsed(store: RevisionStore, { files, leftOut }: ReadFolder, to: string) {
+  const names = leftOut.flatMap(({ name, why }) => (why === "beside" ? name : []));
+  if (names.length === 0) return [];
+  const words = files.flatMap((one) =>
+    readText(store, one)
+      .replace(/#.*/g, "")
+      .split(/[\s"';=,()]+/),
+  );
+  const isUsed = (name: string): boolean =>
+    [name, `${to}/${name}`].some((path) =>
+      words.some((word) => (name.endsWith("/") ? word.startsWith(path) : word === path)),
+    );
+  return names.filter(isUsed).map((name) => `${to}/${name.replace(/\/$/, "")}`);
+}
+
+/** Adds this server's own paths to a refusal, which shows the expected layout with them. */
+function withExample<Result>({ configs: [main] }: SiteSource, read: () => Result): Result {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof Stopped) || error.stop.code !== "badSource" || !main) throw error;
+    const isFile = findTree(main) === main && !lstatOf(main)?.isDirectory();
+    const example = [isFile ? dirname(main) : findTree(main), main] as const;
+    throw new Stopped("badSource", "", { ...error.stop, example });
+  }
 }
 
 /** The copy of a link belongs to root, so it must not make a user's file part of the site. */
@@ -119,14 +204,35 @@ export function listNamed(
 
 /** The files of this host with the folder. `own` is its survey. */
 export function applyFolder({ store }: Host, folder: Folder, own: Survey): readonly FileEntry[] {
+  const present = store.readFiles(own.files);
+  const [had, dropped] = [byPath(present), new Set(folder.dropped)];
+  const hasNew = folder.handed.some(({ path, kind }) => kind === "file" && !had.has(path));
+  const [uid, nameOf] = [process.geteuid?.() ?? 0, openOwnerNames()];
+  const workers = findWorkersGroup(own.pid);
   const applied = applyHanded(folder.handed, {
-    ...{ scope: own.scope, present: store.readFiles(own.files) },
-    ...{ pruned: folder.pruned, created: folder.brought.created },
-    owner: openOwnerNames()({ uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 }),
+    ...{ scope: own.scope, present, pruned: folder.pruned, created: folder.brought.created },
+    owner: nameOf({ uid, gid: process.getegid?.() ?? 0 }),
+    workersOwner: workers === null ? null : nameOf({ uid, gid: workers }),
+    closed: hasNew
+      ? [
+          ...listClosed(present, (path) => dropped.has(path)),
+          ...listRemovedClosed(store, folder.lineage),
+        ]
+      : [],
+    readText: (one) => (store.has(one.content) ? readText(store, one) : ""),
     hasKey: (one) => findKey(one.path, readBytes(store.placeOf(one)) ?? Buffer.alloc(0)) !== null,
   });
   if ("misplaced" in applied) throw refuseFolder(applied.misplaced.why, applied.misplaced.path);
   return applied.files;
+}
+
+/** The group in which a running server reads password files. Null unless there is exactly one. */
+function findWorkersGroup(pid: number): number | null {
+  const groups = (pid === 0 ? [] : childrenOf(pid)).map((child) =>
+    Number(/^Gid:\s+\d+\s+(\d+)/m.exec(readFile(`/proc/${child}/status`))?.[1] ?? 0),
+  );
+  const [group = null, other] = new Set(groups.filter((one) => one !== 0));
+  return other === undefined ? group : null;
 }
 
 /**
@@ -188,6 +294,7 @@ export async function completeRestored(
   host: Host,
   files: readonly FileEntry[],
   given: {
+    readonly restored: Revision;
     readonly later: readonly Revision[];
     readonly brought: BroughtFiles;
     readonly scope: FileScope;
@@ -207,5 +314,11 @@ export async function completeRestored(
   const gone = brought.paths.filter(
     (path) => !known.has(path) && !adopted.has(path) && !isInTree(scope, path),
   );
-  return { files: fillGaps(all, pickWithFolders(given.present, open)), gone };
+  // A page that the folders have given up is content again, which no plain rollback changes.
+  const released = new Set(listReleased(brought, await readBrought(host, given.restored)));
+  const present = byPath(given.present);
+  const whole = fillGaps(all, pickWithFolders(given.present, open)).map((one) =>
+    released.has(one.path) && isContent(scope, one.path) ? (present.get(one.path) ?? one) : one,
+  );
+  return { files: whole, gone };
 }

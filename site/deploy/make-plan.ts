@@ -168,6 +168,7 @@ async function listRemarks(host: Host, request: DeployRequest, found: Found) {
     ...{ outside, drafts: listDrafts(host, request.resource), owned: owned.slice(0, NAMED_MAX) },
     ...(await describeLeft(host, found)),
     ...(unpruned.length > 0 && { unpruned }),
+    ...(folder?.leftOut.length && { leftOut: folder.leftOut }),
     ...(request.isAlone && { without: host.peer }),
   };
 }
@@ -183,7 +184,7 @@ async function recordBrought(host: Host, { brought, folder, restored, pair, site
   const all = restored
     ? withRestored(brought, await readBrought(host, restored), files)
     : folder
-      ? withHanded(brought, folder.handed, files)
+      ? withHanded(brought, folder, files)
       : brought;
   const kept = withinFiles(all, files.after);
   // A file of a package is reported once, and is the package's again.

@@ -21,6 +21,7 @@ import {
   stepDeployment,
 } from "../../agent/core/deployment/index.ts";
 import { withinMs } from "../../agent/shell/clock.ts";
+import { SHORT_COMMIT_LENGTH } from "../../base/index.ts";
 import { CertificateService } from "../certificates/serve-certificates.ts";
 import { Stopped, toStop } from "../files/stopped.ts";
 import { AgentLink } from "./agent-link.ts";
@@ -391,9 +392,13 @@ class DeploymentDriver {
 
   /** Events name no file and quote no server: the journal goes into reports. */
   #log(event: "deploymentBegun" | "deploymentEnded", plan: Plan, stop: DeployStop | null): void {
-    const { number: revision, changeCount: files, restores, by } = plan.revision;
+    const { number: revision, changeCount: files, restores, by, commit } = plan.revision;
     const end = stop === null ? {} : { stop: stop.code, node: stop.node };
-    const fields = { resource: plan.resource, revision, files, restores, by, ...end };
+    const origin = commit && {
+      ...{ commit: commit.id.slice(0, SHORT_COMMIT_LENGTH), subject: commit.subject },
+      hasUncommittedChanges: String(commit.hasUncommittedChanges),
+    };
+    const fields = { resource: plan.resource, revision, files, restores, by, ...origin, ...end };
     this.#host.link.tell({ kind: "log", event, fields });
   }
 }

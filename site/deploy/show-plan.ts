@@ -2,12 +2,13 @@
 import {
   byPath,
   type DeployedServer,
+  type FileEntry,
   findWithdrawal,
   listChanges,
   type ShownPlan,
 } from "../../agent/core/deployment/index.ts";
 import { compareText } from "../../base/index.ts";
-import { type Files, showChange } from "../files/read-changes.ts";
+import { type Files, showAccess, showChange } from "../files/read-changes.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { toFileChange } from "../plan/content-changes.ts";
 import { NAMED_MAX } from "../plan/list-revisions.ts";
@@ -47,7 +48,7 @@ export function showChanges(
   store: RevisionStore,
   { pair, site, folder }: { pair: PairSurvey; site: SitePlan; folder: Folder | null },
   isFull: boolean,
-): Pick<ShownPlan, "changes" | "changeCount" | "content"> {
+): Pick<ShownPlan, "changes" | "changeCount" | "content" | "modes"> {
   const { patch, plan } = site.content;
   // Their modes tell which files may be shown.
   const folders = plan.common.filter(({ kind }) => kind === "folder");
@@ -63,7 +64,24 @@ export function showChanges(
     lines: isFull || at < SHOWN_MAX ? showChange(store, one.path, from, next) : [],
   }));
   const tops = pair.content?.layout.tops ?? [];
-  return { changes, changeCount: all.length, content: sumUpByFolder(pages, tops) };
+  const modes = all.flatMap(({ path, how, from = old, isContent }) =>
+    isContent || (how !== "changed" && !folder) ? [] : showMode(from.get(path), next.get(path)),
+  );
+  return {
+    ...{ changes, changeCount: all.length, content: sumUpByFolder(pages, tops) },
+    ...(modes.length > 0 && { modes: [...new Map(modes.map((one) => [one.path, one])).values()] }),
+  };
+}
+
+/** Another owner or mode, or those of a new entry that is closed to other users. */
+function showMode(
+  old: FileEntry | undefined,
+  next: FileEntry | undefined,
+): NonNullable<ShownPlan["modes"]> {
+  if (next === undefined || next.kind === "link") return [];
+  const shown = { path: next.path, after: showAccess(next) };
+  if (old?.kind !== next.kind) return next.mode & 0o004 ? [] : [shown];
+  return showAccess(old) === shown.after ? [] : [{ ...shown, before: showAccess(old) }];
 }
 
 /** A folder changes both hosts. Where they differ, each has a change of its own. */

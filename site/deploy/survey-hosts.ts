@@ -164,7 +164,8 @@ async function findFolder(
 ): Promise<Folder | null> {
   if (request.from === undefined) return null;
   const lineage = listLineage(joinRevisions(lists), current);
-  return openFolder(host, request, { ...site, lineage });
+  const source = await (await serverOf(host, request.resource)).readSource();
+  return openFolder(host, request, { ...site, lineage, source });
 }
 
 /**
@@ -187,7 +188,10 @@ async function chooseWanted(
   const later = joinRevisions(known.lists).filter(({ number }) => number > (restored?.number ?? 0));
   const back =
     restored &&
-    (await completeRestored(host, given.restored, { later, brought, scope, present: given.here }));
+    (await completeRestored(host, given.restored, {
+      ...{ restored, later, brought, scope },
+      present: given.here,
+    }));
   const asked = folder ? applyFolder(host, folder, given.own) : back?.files;
   const { files, renewals, outdated } = chooseFiles(host.store, known, { ...given, asked });
   const wanted = byPath(files);

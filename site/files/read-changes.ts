@@ -53,7 +53,7 @@ function followLinks(files: Files, path: string): FileEntry | undefined {
 /** The difference for people. Keys, and files that not all may read, are only named. */
 export function showChange(store: RevisionStore, path: string, ...sides: readonly [Files, Files]) {
   const [old, next] = sides.map((files) => files.get(path));
-  const access = (one: FileEntry) => `${one.mode.toString(8)} ${one.owner} ${one.label}`.trimEnd();
+  const access = (one: FileEntry) => `${showAccess(one)} ${one.label}`.trimEnd();
   if (old?.content === next?.content) {
     // Both sides list a new folder of content, because its mode says which files may be shown.
     const isOther = old && next && access(old) !== access(next);
@@ -73,6 +73,11 @@ export function showChange(store: RevisionStore, path: string, ...sides: readonl
   return (patch?.hunks ?? [])
     .flatMap(({ newStart, lines }) => [...(newStart > 1 ? [`@@ line ${newStart}`] : []), ...lines])
     .map((line) => withoutAssignedSecrets(line.slice(0, 300).replaceAll("\t", "  ")));
+}
+
+/** The mode and the owner, as in `640 root:apache`. */
+export function showAccess({ mode, owner }: FileEntry): string {
+  return `${mode.toString(8)} ${owner}`;
 }
 
 /** The text of a file, the target of a link; "" for all else. */

@@ -2,110 +2,203 @@
  * Reads the folder of `deploy --from`. Another user may own it and change it meanwhile, so no link
  * is followed, and each file is read once.
  */
-import { createPrivateKey } from "node:crypto";
 import * as fs from "node:fs";
+import { dirname } from "node:path";
 import {
+  type Commit,
   type FolderFault,
+  type LeftOutPath,
   REVISION_BYTES_MAX,
   REVISION_FILES_MAX,
 } from "../../agent/core/deployment/index.ts";
-import { compareText } from "../../base/index.ts";
-import { ENTRIES_MAX, SKIPPED_PATH } from "../inventory/inventory.ts";
+import { compareText, isWithin, listParents } from "../../base/index.ts";
+import { listFolder } from "../../linux/host-checks/index.ts";
+import { ENTRIES_MAX } from "../inventory/inventory.ts";
+import type { HandedFile } from "../plan/choose-access.ts";
 import { isUnnameable } from "../plan/content-layout.ts";
-import type { HandedFile } from "../plan/hand-in.ts";
-import { kindOf, readEntry, withPlainFile } from "./read-entry.ts";
+import { findKey, hasPasswords } from "./find-secrets.ts";
+import { type FolderPlace, openJudge } from "./folder-layout.ts";
+import {
+  type Checkout,
+  findWorkTree,
+  isStoredForm,
+  isWorkTree,
+  listSubmodules,
+  readCheckout,
+} from "./read-checkout.ts";
+import { kindOf, readBytes, readEntry, TEXT_BYTES_MAX, withPlainFile } from "./read-entry.ts";
 import { lstatOf } from "./real-paths.ts";
 import type { RevisionStore } from "./revision-store.ts";
 import { Stopped } from "./stopped.ts";
 import { walk } from "./walk.ts";
 
-/** The files by which Git and macOS keep a folder. */
-const OF_CHECKOUT = /\/\.(?:git(?:attributes|ignore|keep|modules)|DS_Store)$/;
-const PEM_KEY = /-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----\s+[\w+/]/;
-/** HAProxy's keys of TLS tickets: lines of base64, and nothing else. */
-const BASE64_LINE = /^[A-Za-z0-9+/]{40,}={0,2}$/;
-/** The sizes of the same keys for httpd and nginx, which are random bytes. */
-const TICKET_KEY_BYTES = [48, 80];
-const KEY_NAME = /\.(?:keys?|p12|pfx|jks|keytab)$/i;
-const KEY_BYTES_MAX = 16_384;
 const OTHERS_READ = 0o004;
+
+export interface ReadFolder {
+  /** The files, links and folders under the paths that they are to have. */
+  readonly files: readonly HandedFile[];
+  readonly leftOut: readonly LeftOutPath[];
+  /** The paths that a sparse checkout lacks, although its commit has them. */
+  readonly sparse: readonly string[];
+  readonly commit: Commit | null;
+}
 
 /** The refusal of a folder. `path` is the folder, or a path that it asks for. */
 export function refuseFolder(detail: FolderFault, path: string): Stopped {
   return new Stopped("badSource", path, { detail });
 }
 
-/** The files, links and folders under the paths that they are to have. Contents go to the store. */
-export function readFolder(store: RevisionStore, folder: string): readonly HandedFile[] {
+/** Contents go to the store. */
+export function readFolder(
+  store: RevisionStore,
+  place: Omit<FolderPlace, "isSubfolder">,
+): ReadFolder {
+  const { folder } = place;
   if (folder === "/" || !lstatOf(folder)?.isDirectory()) throw refuseFolder("noFolder", folder);
-  const found: HandedFile[] = [];
-  const size = { files: 0, bytes: 0 };
-  /** The folders at the top that others can read. In the others, a umask has closed everything. */
-  const open = new Set<string>();
-  const visit = (place: string, held: string) => {
-    const path = place.slice(folder.length);
-    if (path === "") return "enter";
-    const [, top = "", below] = path.split("/");
-    if (top.startsWith(".") || SKIPPED_PATH.test(path) || OF_CHECKOUT.test(path)) return "pass";
-    const stat = lstatOf(held);
-    if (below === undefined && !stat?.isDirectory()) {
-      // Skipping it would make --prune remove all that it has.
-      if (stat?.isSymbolicLink() && leadsToFolder(held)) throw refuseFolder("linkAtTop", place);
-      return "pass";
+  const top = findWorkTree(folder);
+  const checkout = top === undefined ? null : readCheckout(top, folder);
+  const isSubfolder = top !== undefined && top !== folder;
+  // Git has nothing to say of a folder that it ignores as a whole, such as the result of a build.
+  const isPlain = isSubfolder && !checkout?.listed.has(folder);
+  return new FolderReader(store, { ...place, isSubfolder }).read(isPlain ? null : checkout);
+}
+
+class FolderReader {
+  readonly #store: RevisionStore;
+  readonly #place: FolderPlace;
+  readonly #judge: ReturnType<typeof openJudge>;
+  readonly #files: HandedFile[] = [];
+  readonly #leftOut: LeftOutPath[] = [];
+  readonly #size = { files: 0, bytes: 0 };
+  /** The folders that were entered, each with the work tree that its entries belong to. */
+  readonly #entered = new Map<string, Checkout | null>();
+  /** Those of them with more than a `.git`. */
+  readonly #filled = new Set<string>();
+  readonly #submodules: string[] = [];
+
+  constructor(store: RevisionStore, place: FolderPlace) {
+    [this.#store, this.#place, this.#judge] = [store, place, openJudge(place)];
+  }
+
+  read(outer: Checkout | null): ReadFolder {
+    const { folder, to } = this.#place;
+    this.#entered.set(folder, outer);
+    walk(folder, {
+      entriesMax: ENTRIES_MAX.site,
+      visit: (place, held) => (place === folder ? "enter" : this.#visit(place, held)),
+    });
+    const checkouts = [...new Set(this.#entered.values())].flatMap((one) => one ?? []);
+    const counted = (places: readonly string[]) => places.filter((one) => this.#isOfSite(one));
+    const listOf = (key: "submodules" | "unmerged" | "sparse" | "uncommitted") =>
+      counted(checkouts.flatMap((one) => one[key]));
+    const [unmerged] = listOf("unmerged");
+    if (unmerged !== undefined) throw refuseFolder("unmerged", unmerged);
+    const exported = this.#submodules.filter((one) => this.#entered.has(one));
+    const missing = [...listOf("submodules"), ...exported].find((one) => !this.#filled.has(one));
+    if (missing !== undefined) throw refuseFolder("submodule", missing);
+    if (this.#size.files === 0) throw refuseFolder("empty", folder);
+    const sparse = listOf("sparse");
+    for (const place of sparse) this.#leaveOut(place, "sparse");
+    const above = [...listParents(to), ...(to ? [to] : [])].map(toFolderEntry);
+    const hasUncommittedChanges = listOf("uncommitted").length > 0;
+    return {
+      files: [...above, ...this.#files].sort((a, b) => compareText(a.path, b.path)),
+      leftOut: this.#leftOut,
+      sparse: sparse.map((place) => this.#pathOf(place)),
+      commit: outer?.commit ? { ...outer.commit, hasUncommittedChanges } : null,
+    };
+  }
+
+  #visit(place: string, held: string): "enter" | "pass" {
+    const [path, stat] = [this.#pathOf(place), lstatOf(held)];
+    const checkout = this.#entered.get(dirname(place)) ?? null;
+    if (!place.endsWith("/.git")) this.#filled.add(dirname(place));
+    if (checkout === null && place.endsWith("/.gitmodules") && stat?.isFile()) {
+      const names = listSubmodules(readBytes(place, TEXT_BYTES_MAX)?.toString() ?? "");
+      this.#submodules.push(...names.map((name) => `${dirname(place)}/${name}`));
     }
-    if (stat === null && !isUnnameable(path)) throw new Stopped("changed");
     const kind = kindOf(stat);
+    const verdict = this.#judge(path, kind ?? "file");
+    if (verdict === "skip") return "pass";
+    if (checkout !== null && !checkout.listed.has(place)) {
+      // Git does not list an empty folder either.
+      const isEmpty = kind === "folder" && listFolder(held).length === 0;
+      if (verdict === "beside" || isEmpty) return "pass";
+      return this.#leaveOut(place, "ignored", kind === "folder");
+    }
+    if (verdict === "beside") return this.#leaveOut(place, "beside", kind === "folder");
+    if (verdict !== "take")
+      throw refuseFolder(verdict.fault, verdict.fault === "outside" ? path : place);
+    if (stat === null && !isUnnameable(path)) throw new Stopped("changed");
     if (stat === null || kind === null) throw refuseFolder("special", place);
+    this.#take(place, { held, stat, kind, checkout });
+    if (kind !== "folder") return "pass";
+    // A submodule without a repository of its own was copied there.
+    const inner = checkout?.submodules.includes(place) ? null : checkout;
+    this.#entered.set(place, isWorkTree(place) ? readCheckout(place) : inner);
+    return "enter";
+  }
+
+  #take(
+    place: string,
+    found: Pick<HandedFile, "kind"> & { held: string; stat: fs.Stats; checkout: Checkout | null },
+  ): void {
+    const { held, stat, kind, checkout } = found;
+    const [path, size] = [this.#pathOf(place), this.#size];
     size.files += kind === "folder" ? 0 : 1;
     size.bytes += kind === "file" ? stat.size : 0;
     if (size.files > REVISION_FILES_MAX || size.bytes > REVISION_BYTES_MAX)
-      throw refuseFolder("large", folder);
-    if (below === undefined && stat.mode & OTHERS_READ) open.add(top);
+      throw refuseFolder("large", this.#place.folder);
     const bytes = kind === "file" ? withPlainFile(held, (file) => fs.readFileSync(file)) : null;
+    if (bytes?.length && (isStoredForm(bytes) || checkout?.unfiltered.has(place)))
+      throw refuseFolder("unfiltered", place);
     const { content, mode } = readEntry(
       held,
       stat,
       () => "",
-      () => store.addBytes(bytes ?? ""),
+      () => this.#store.addBytes(bytes ?? ""),
     );
-    const isClosed = open.has(top) && (mode & OTHERS_READ) === 0;
-    found.push({ path, kind, content, mode, isClosed, key: bytes && findKey(path, bytes) });
-    return kind === "folder" ? "enter" : "pass";
-  };
-  walk(folder, { entriesMax: ENTRIES_MAX.site, visit });
-  if (size.files === 0) throw refuseFolder("empty", folder);
-  return found.sort((a, b) => compareText(a.path, b.path));
+    // Git stores no such mode, so in a checkout it is the work of a umask.
+    const isOfGit = checkout !== null || (kind === "folder" && isWorkTree(place));
+    const isClosed = !isOfGit && (mode & OTHERS_READ) === 0 && this.#isTopOpen(place);
+    const secrets = {
+      key: bytes && findKey(path, bytes),
+      hasPasswords: !!bytes && hasPasswords(path, bytes),
+    };
+    this.#files.push({ path, kind, content, mode, isClosed, ...secrets });
+  }
+
+  /** False if a umask has closed all of a plain folder. The one with full paths may be private. */
+  #isTopOpen(place: string): boolean {
+    const { folder, to } = this.#place;
+    const top = to ? folder : `${folder}/${place.slice(folder.length).split("/")[1]}`;
+    return ((lstatOf(top)?.mode ?? 0) & OTHERS_READ) !== 0;
+  }
+
+  /** True for a place that would be deployed. It need not exist. */
+  #isOfSite(place: string): boolean {
+    const { folder } = this.#place;
+    const isTaken = (one: string): boolean => {
+      const isFolder = one !== place || lstatOf(one)?.isDirectory();
+      const verdict = this.#judge(this.#pathOf(one), isFolder ? "folder" : "file");
+      return verdict !== "skip" && verdict !== "beside";
+    };
+    const way = [...listParents(place), place].filter((one) => one.length > folder.length);
+    return isWithin(place, folder) && way.every((one) => this.#entered.has(one) || isTaken(one));
+  }
+
+  #leaveOut(place: string, why: LeftOutPath["why"], isFolder = false): "pass" {
+    const name = place.slice(this.#place.folder.length + 1);
+    this.#leftOut.push({ name: isFolder ? `${name}/` : name, why });
+    return "pass";
+  }
+
+  #pathOf(place: string): string {
+    return this.#place.to + place.slice(this.#place.folder.length);
+  }
 }
 
-function leadsToFolder(link: string): boolean {
-  return fs.existsSync(link) && fs.statSync(link).isDirectory();
-}
-
-/** Whether a file has a private key, or only looks like one. */
-export function findKey(path: string, bytes: Buffer): HandedFile["key"] {
-  if (bytes.includes("PRIVATE KEY-----") && PEM_KEY.test(bytes.toString("latin1"))) return "sure";
-  if (KEY_NAME.test(path)) return "likely";
-  if (bytes.length === 0 || bytes.length > KEY_BYTES_MAX) return null;
-  if (isDerKey(bytes)) return "sure";
-  const text = bytes.toString("latin1");
-  const isRandom = TICKET_KEY_BYTES.includes(bytes.length) && /[^\P{Cc}\s]/u.test(text);
-  const isEncoded = text
-    .trim()
-    .split(/\r?\n/)
-    .every((line) => BASE64_LINE.test(line));
-  return isRandom || isEncoded ? "likely" : null;
-}
-
-function isDerKey(key: Buffer): boolean {
-  const isSequence = key[0] === 0x30;
-  return (
-    isSequence &&
-    (["pkcs8", "pkcs1", "sec1"] as const).some((type) => {
-      try {
-        return createPrivateKey({ key, format: "der", type }).type === "private";
-      } catch {
-        return false; // It is no key of this type.
-      }
-    })
-  );
+function toFolderEntry(path: string): HandedFile {
+  const open = { mode: 0o755, isClosed: false, key: null, hasPasswords: false };
+  return { path, kind: "folder", content: "", ...open };
 }

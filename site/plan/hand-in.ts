@@ -10,13 +10,13 @@ import {
   type FileScope,
   type FolderFault,
   findTop,
-  isContent,
   isData,
   isExcluded,
   isInTree,
   sortEntries,
 } from "../../agent/core/deployment/index.ts";
 import { compareText, isWithin, listParents } from "../../base/index.ts";
+import { type AccessFacts, type HandedFile, openAccessChooser } from "./choose-access.ts";
 import type { ContentLayout } from "./content-layout.ts";
 import { isSameVersion } from "./folder-edits.ts";
 import { isSameEntry } from "./three-way.ts";
@@ -26,14 +26,6 @@ export const NOTHING_BROUGHT: BroughtFiles = { paths: [], created: [], adopted: 
 type PathList = Exclude<keyof BroughtFiles, "versions">;
 /** The leader's files before and after a deployment. */
 type Change = Readonly<Record<"before" | "after", readonly FileEntry[]>>;
-
-/** An entry of the folder. Its mode is that of the checkout, and its owner does not count. */
-export interface HandedFile extends Pick<FileEntry, "path" | "kind" | "content" | "mode"> {
-  /** True: somebody has closed it to other users on purpose. */
-  readonly isClosed: boolean;
-  /** Whether it has a private key. `likely`: only its name or its form says so. */
-  readonly key: "sure" | "likely" | null;
-}
 
 /** A path that the folder may not have. */
 export interface Misplaced {
@@ -66,13 +58,8 @@ export function selectHanded(
 }
 
 /** The host that gets the folder. */
-export interface Receiver {
-  readonly scope: FileScope;
+export interface Receiver extends AccessFacts {
   readonly present: readonly FileEntry[];
-  /** `user:group` of new files. */
-  readonly owner: string;
-  /** True if a present file has a private key already. */
-  readonly hasKey: (entry: FileEntry) => boolean;
   /** The files and links to remove. Of `created`, the folders that this empties go too. */
   readonly pruned: readonly string[];
   readonly created: readonly string[];
@@ -85,72 +72,59 @@ export function applyHanded(
 ): { readonly files: readonly FileEntry[] } | { readonly misplaced: Misplaced } {
   const next = new Map(byPath(host.present));
   for (const path of host.pruned) if (next.get(path)?.kind !== "folder") next.delete(path);
-  const wanted = new Set(handed.map(({ path }) => path));
+  const wanted = new Set(handed.flatMap(({ path, kind }) => (kind === "folder" ? path : [])));
   // Inner folders come first.
   for (const path of host.pruned.length > 0 ? host.created.toSorted().toReversed() : []) {
     const isLeft = next.get(path)?.kind === "folder" && !next.get(path)?.isSingle;
     if (isLeft && !wanted.has(path) && ![...next.keys()].some((one) => one.startsWith(`${path}/`)))
       next.delete(path);
   }
+  const chooseAccess = openAccessChooser(host);
   for (const one of handed) {
-    const old = next.get(one.path);
-    if (old !== undefined && (old.kind === "folder") !== (one.kind === "folder"))
-      return { misplaced: { path: one.path, why: old.kind === "link" ? "behindLink" : "kind" } };
-    next.set(one.path, toEntry(one, old?.kind === one.kind ? old : undefined, host));
+    const { path, kind, content } = one;
+    const old = next.get(path);
+    if (old !== undefined && (old.kind === "folder") !== (kind === "folder"))
+      return { misplaced: { path, why: old.kind === "link" ? "behindLink" : "kind" } };
+    const kept = old?.kind === kind ? old : undefined;
+    const { mode, owner } = chooseAccess(one, kept);
+    const isSingle = !isInTree(host.scope, path);
+    const made = { path, kind, content, mode, owner, label: "", ...(isSingle && { isSingle }) };
+    next.set(path, kept ? { ...kept, content, mode } : made);
   }
   return { files: sortEntries(next.values()) };
 }
 
-/** A file that exists keeps its owner and mode, unless all users could then read a secret. */
-function toEntry(handed: HandedFile, old: FileEntry | undefined, host: Receiver): FileEntry {
-  const { path, kind, content, isClosed } = handed;
-  const isKey = handed.key === "sure" || (handed.key !== null && !isContent(host.scope, path));
-  if (old === undefined) {
-    const isSingle = !isInTree(host.scope, path);
-    const mode = chooseMode(handed, isKey);
-    return {
-      path,
-      kind,
-      content,
-      mode,
-      owner: host.owner,
-      label: "",
-      ...(isSingle && { isSingle }),
-    };
-  }
-  const isExposed =
-    kind === "file" &&
-    (old.mode & 0o004) !== 0 &&
-    (isClosed || (isKey && content !== old.content && !host.hasKey(old)));
-  return { ...old, content, mode: isExposed ? old.mode & chooseMode(handed, isKey) : old.mode };
-}
-
-function chooseMode({ kind, mode, isClosed }: HandedFile, isKey: boolean): number {
-  if (kind === "link") return 0o777;
-  if (isKey) return 0o600;
-  // On a file system of Windows all files have mode 777.
-  const mayRun = kind === "folder" || ((mode & 0o100) !== 0 && (mode & 0o777) !== 0o777);
-  return (mayRun ? 0o755 : 0o644) & (isClosed ? 0o700 : 0o777);
+/** A folder for the place `to`. `withheld`: earlier files that it lacks, but has not dropped. */
+interface Handing {
+  readonly handed: readonly HandedFile[];
+  readonly to: string;
+  readonly withheld: readonly string[];
 }
 
 /** The record after a folder was handed in. */
 export function withHanded(
   former: BroughtFiles,
-  handed: readonly HandedFile[],
+  { handed, to, withheld }: Handing,
   files: Change,
 ): BroughtFiles {
   const [had, has] = [byPath(files.before), byPath(files.after)];
-  const fresh = handed.filter(({ kind }) => kind !== "folder").map(toVersion);
+  const fresh = handed.filter(({ kind }) => kind !== "folder").map((one) => toVersion(one, to));
   const own = fresh.map(({ path }) => path);
-  const created = handed.flatMap(({ path }) => (had.has(path) ? [] : path));
+  const isHanded = new Set([...own, ...withheld]);
+  const isNew = (path: string, kind: string): boolean =>
+    !had.has(path) || (kind === "folder" && had.get(path)?.kind !== kind);
+  const created = handed.flatMap(({ path, kind }) => (isNew(path, kind) ? path : []));
   const ofFolders = new Set(former.created);
   const adopted = own.filter((path) => had.get(path)?.isSingle && !ofFolders.has(path));
-  const prunable = new Set(former.paths);
-  const unpruned = (former.versions ?? []).filter(
-    ({ path }) => prunable.has(path) && has.has(path),
-  );
-  const joined = joinBrought(former, { paths: own, created, adopted });
-  return withVersions(joined, [...unpruned, ...fresh]);
+  // A file that the folder has dropped, and that somebody has edited, is the hosts' own again.
+  const isReleased = (one: BroughtVersion): boolean =>
+    (one.to ?? "") === to && !isSameVersion(one, has.get(one.path)) && !isHanded.has(one.path);
+  const released = new Set(former.versions?.filter(isReleased).map(({ path }) => path));
+  const staying = (former.versions ?? []).filter(({ path }) => !released.has(path));
+  const left = filterBrought(former, (path) => !released.has(path));
+  const givenUp = [...released].filter((path) => has.get(path)?.isSingle);
+  const joined = joinBrought(left, { paths: own, created, adopted: [...adopted, ...givenUp] });
+  return withVersions(joined, [...staying, ...fresh]);
 }
 
 /**
@@ -172,15 +146,35 @@ export function withRestored(
   const newer = current.versions ?? [];
   // The last of these lists that has a path counts. The first is for files of the host's own.
   return withVersions(joined, [
-    ...newer.flatMap(({ path }) => after.get(path) ?? []).map(toVersion),
+    ...newer.flatMap(({ path, to }) => {
+      const entry = after.get(path);
+      return entry ? toVersion(entry, to) : [];
+    }),
     ...older,
     ...newer.filter(({ path }) => stays(path)),
     ...older.filter((one) => isSameVersion(one, after.get(one.path))),
   ]);
 }
 
-function toVersion({ path, kind, content }: BroughtVersion): BroughtVersion {
-  return { path, kind, content };
+/** The paths of either record that have become the hosts' own again; see `withHanded`. */
+export function listReleased(current: BroughtFiles, older: BroughtFiles): readonly string[] {
+  const recorded = current.versions?.map(({ path }) => path) ?? current.adopted;
+  const known = new Set([...current.paths, ...recorded]);
+  const all = [...older.paths, ...older.adopted, ...current.adopted];
+  return all.filter((path) => !known.has(path));
+}
+
+/** The paths that folders for the place `to` have brought. Only they are that folder's to prune. */
+export function listBroughtTo(
+  { paths, versions = [] }: BroughtFiles,
+  to: string,
+): readonly string[] {
+  const places = new Map(versions.map((one) => [one.path, one.to]));
+  return paths.filter((path) => (places.get(path) ?? "") === to);
+}
+
+function toVersion({ path, kind, content }: BroughtVersion, to = ""): BroughtVersion {
+  return { path, kind, content, ...(to && { to }) };
 }
 
 function withVersions(brought: BroughtFiles, all: readonly BroughtVersion[]): BroughtFiles {

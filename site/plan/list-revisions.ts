@@ -1,5 +1,6 @@
 /** Numbers a new revision, and keeps the edits that it replaces as revisions of their own. */
 import {
+  type Commit,
   type DeployRequest,
   findStepBack,
   isBeforePairing,
@@ -20,6 +21,7 @@ interface Numbering
   readonly request: Pick<DeployRequest, "by" | "isAlone" | "from">;
   /** The digest of its `BroughtFiles`. */
   readonly brought?: string | undefined;
+  readonly folder?: { readonly commit: Commit | null } | null;
   /** True: it only brings the other host a revision that this one has deployed alone. */
   readonly isCatchingUp?: boolean;
   /** The hosts with edits, each with the digest of its files. */
@@ -78,6 +80,7 @@ export function listRevisions(
       (configCount === 0 ? { content: patch } : { content: "", pages: patch })),
     ...(given.brought && { brought: given.brought }),
     ...(request.from !== undefined && { isFromFolder: true }),
+    ...(given.folder?.commit && { commit: given.folder.commit }),
     ...(request.isAlone && { isAlone: true }),
     ...(changes.length > NAMED_MAX && { configCount }),
     ...(given.undefinedNames.length === 0 ? {} : { undefinedNames: given.undefinedNames }),

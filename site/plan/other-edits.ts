@@ -26,7 +26,7 @@ type Files = ReadonlyMap<string, FileEntry>;
 type State = FileEntry | undefined;
 
 /** The SHA-256 of no bytes. */
-const EMPTY = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+export const EMPTY_DIGEST = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
 /** What both hosts have had, and the texts of files. */
 export interface Bases extends Shared<FileEntry> {
@@ -71,7 +71,7 @@ export function keepsEdit(
 
 /** Null for a link, and for a file whose text is not at hand. */
 export function readKnownText(entry: BroughtVersion, readText: Bases["readText"]): string | null {
-  if (entry.content === EMPTY) return "";
+  if (entry.content === EMPTY_DIGEST) return "";
   return (entry.kind === "file" && readText(entry)) || null;
 }
 

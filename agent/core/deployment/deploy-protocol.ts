@@ -71,8 +71,10 @@ export interface DeployRequest {
   readonly withContent?: boolean;
   /** It takes back these files, and all in these folders that was not written since. */
   readonly contentPaths?: readonly string[];
-  /** The real path of a folder that has the wanted files under their full paths. */
+  /** The real path of a folder that has the wanted files. */
   readonly from?: string;
+  /** The place where that folder belongs. Absent: it has the files under their full paths. */
+  readonly to?: string;
   /** With `from`: remove what earlier folders have brought, and this one lacks. */
   readonly prunes?: boolean;
   /** True: the other host is offline, and this one goes on without it. */
@@ -164,6 +166,14 @@ export interface NewRoot {
   readonly bytes: number;
 }
 
+/** A part of the folder of `--from` that is not deployed. */
+export interface LeftOutPath {
+  /** Its path in that folder; that of a folder ends with a slash. */
+  readonly name: string;
+  /** `beside`: it is no part of the site. `sparse`: only the commit has it. */
+  readonly why: "beside" | "ignored" | "sparse";
+}
+
 /** A deployment before it begins. */
 export interface ShownPlan {
   readonly resource: ResourceId;
@@ -200,6 +210,17 @@ export interface ShownPlan {
   }[];
   /** With `--from`: files that an earlier folder has brought, and that stay without `--prune`. */
   readonly unpruned?: readonly string[];
+  /** With `--from`: the first parts of the folder that are not deployed, for each reason. */
+  readonly leftOut?: readonly LeftOutPath[];
+  /**
+   * The files that get another owner or mode, as in `640 root:apache`. With `--from`, also the new
+   * ones that not all users can read; they have no `before`.
+   */
+  readonly modes?: readonly {
+    readonly path: string;
+    readonly before?: string;
+    readonly after: string;
+  }[];
   /** The host that is offline, and does not get the revision. */
   readonly without?: NodeName;
   /** Files that a running server has not read yet, where no file differs. */
@@ -262,7 +283,15 @@ export type DeployNews =
   | { readonly kind: "restored" | "dropped"; readonly draft: ShownDraft; readonly kept: string }
   | ({ readonly kind: "same" } & Pick<
       ShownPlan,
-      "revision" | "outside" | "drafts" | "data" | "left" | "owned" | "unpruned" | "without"
+      | "revision"
+      | "outside"
+      | "drafts"
+      | "data"
+      | "left"
+      | "owned"
+      | "unpruned"
+      | "leftOut"
+      | "without"
     >)
   | { readonly kind: "plan"; readonly plan: ShownPlan }
   | { readonly kind: "note"; readonly note: StepNote }

@@ -33,6 +33,7 @@ export type StopCode =
   | "notAlone"
   | "notServing"
   | "badSource"
+  | "gitFailed"
   | "cannotStage"
   | "oldPeer"
   | "folderEdit"
@@ -61,6 +62,11 @@ export type FolderFault =
   | "special"
   | "linkAtTop"
   | "outside"
+  | "badPlace"
+  | "nested"
+  | "submodule"
+  | "unmerged"
+  | "unfiltered"
   | "unread"
   | "excluded"
   | "data"
@@ -79,6 +85,8 @@ export interface DeployStop {
   readonly detail?: string;
   /** The command that copies a path which `deploy_include` cannot name. */
   readonly copy?: string;
+  /** For `badSource`, the server's folder and its main file, as an example of a layout. */
+  readonly example?: readonly [folder: string, file: string];
   /** The answer of the host that serves, and that of the new revision. */
   readonly answers?: readonly [before: string, after: string];
   /** For `wouldOpen`, the first files that would become public. `detail` counts all. */

@@ -98,6 +98,8 @@ export interface Revision {
   readonly brought?: string;
   /** It was made by `deploy --from`. Older revisions do not say so. */
   readonly isFromFolder?: true;
+  /** Present if that folder was in a work tree of Git. */
+  readonly commit?: Commit;
   /** It was deployed while the other host was offline. */
   readonly isAlone?: true;
 }
@@ -118,7 +120,18 @@ export interface BroughtFiles {
 }
 
 /** A file or link of a folder. */
-export type BroughtVersion = Pick<FileEntry, "path" | "kind" | "content">;
+export interface BroughtVersion extends Pick<FileEntry, "path" | "kind" | "content"> {
+  /** The `--to` of that folder. Absent: it had full paths. */
+  readonly to?: string;
+}
+
+/** The commit of a checkout. */
+export interface Commit {
+  readonly id: string;
+  readonly subject: string;
+  /** True if a file of the site was not as that commit has it. */
+  readonly hasUncommittedChanges: boolean;
+}
 
 /** The revisions of one resource on one host, oldest first. */
 export interface RevisionList {

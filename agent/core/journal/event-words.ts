@@ -1,5 +1,6 @@
 /** Events in a few plain words; the node is named beside them. */
 
+import { tellCommit } from "../../../base/index.ts";
 import {
   type ClusterEvent,
   describeDecision,
@@ -57,10 +58,17 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   commandRefused: tellRefusal,
   dcChanged: DETAIL,
   deepCheckJudged: DETAIL,
-  deploymentBegun: ({ resource = "", revision = "", files = "", restores = "0", by = "" }) =>
+  deploymentBegun: ({
+    resource = "",
+    revision = "",
+    files = "",
+    restores = "0",
+    by = "",
+    ...more
+  }) =>
     `${personOf({ by })} deploys revision ${revision} of ${resource}: ` +
     (restores === "0"
-      ? `${files} ${files === "1" ? "file" : "files"} changed`
+      ? `${files} ${files === "1" ? "file" : "files"} changed${tellOrigin(more)}`
       : `back to revision ${restores}`),
   deploymentEnded: ({ resource = "", revision = "", stop = "", node = "" }) =>
     `revision ${revision} of ${resource} ` +
@@ -226,6 +234,11 @@ export function renderSeconds(ms: number): string {
 export function personOf({ by = "", terminal }: Fields): string {
   const user = by.replace(/ via .*$/, "") || "somebody";
   return terminal === undefined ? user : `${user} (${terminal})`;
+}
+
+function tellOrigin({ commit, subject = "", hasUncommittedChanges }: Fields): string {
+  if (commit === undefined) return "";
+  return `, from ${tellCommit(commit, subject, hasUncommittedChanges === "true")}`;
 }
 
 /** A person's action, as a sentence: `root typed "lbctl …"`. The cluster itself types nothing. */

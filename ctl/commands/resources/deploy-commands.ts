@@ -71,7 +71,7 @@ const OPTIONS = [
     "--force",
     "go on despite failing pages or backends, missing files, host-specific lines or wider access",
   ],
-  ["--overwrite", "replace edits that the other host has made to the configuration"],
+  ["--overwrite", "replace edits of the configuration on the other host; with --from, on both"],
   ["--restart", "restart the servers in turn, for a change that a reload does not apply"],
   ["--alone", "go on without the other host, which is offline; on the host with the virtual IP"],
   DRAIN,
@@ -423,7 +423,7 @@ async function warnOfPages(call: Call, news: DeployNews): Promise<void> {
 }
 
 function showSame(call: Call, news: DeployNews & { kind: "same" }, id: string): void {
-  const { revision, outside, drafts, data, left, owned, unpruned, without } = news;
+  const { revision, outside, drafts, data, left, owned, unpruned, leftOut, without } = news;
   const holders = without === undefined ? "both hosts have" : "this host has";
   const same = hasLeftDifferences(left)
     ? `Nothing was copied, and the content of ${id} still differs between the hosts.`
@@ -434,7 +434,7 @@ function showSame(call: Call, news: DeployNews & { kind: "same" }, id: string): 
     changes: [],
     changeCount: 0,
     hasChange: false,
-    ...{ owned, unpruned, without },
+    ...{ owned, unpruned, leftOut, without },
     outside,
     drafts,
     data,

@@ -100,6 +100,8 @@ for (const server of SERVERS) {
       await write(t2, tenant("t2"));
       await write(t3, tenant("t3").replaceAll("\n", "\r\n"));
       await deploy(`added ${t2}`, `added ${t3}`);
+      for (const command of ["resource revisions", "timeline"])
+        assert.match(await must(active, `lbctl ${command}`), /commit [0-9a-f]{10} "change"$/m);
       assert.deepEqual(await statuses("/t2/"), ["200", "200"]);
       assert.deepEqual(await onBoth(`stat -c '%U:%G %a' ${t2}`), Array(2).fill("root:root 644\n"));
     });
@@ -206,7 +208,10 @@ for (const server of SERVERS) {
       await onBoth(`mkdir ${site.folder}/mounted`);
       for (const host of site.lab.hosts) {
         await must(host, `mount -t tmpfs -o mode=755 none ${site.folder}/mounted`);
-        await refused(active, `${FROM} --yes`, { status: 1, says: [`${host.name} cannot test`] });
+        await refused(active, `${FROM} --yes`, {
+          status: 1,
+          says: [`${host.name} cannot test`, "modprobe overlay"],
+        });
         await must(host, `umount ${site.folder}/mounted`);
       }
       await onBoth(`rmdir ${site.folder}/mounted`);

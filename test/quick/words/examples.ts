@@ -101,6 +101,7 @@ const EVENT_FIELDS: Readonly<Record<EventCode, readonly string[]>> = {
   deploymentBegun: [
     "by=root resource=webserver revision=8 files=2 restores=0",
     "by=root resource=webserver revision=9 files=2 restores=7",
+    "by=root resource=webserver revision=10 files=1 restores=0 commit=3f2a9c01de subject=Shop",
   ],
   deploymentEnded: [
     "resource=webserver revision=8",

@@ -52,6 +52,8 @@
           '--yes'] + (['--plan'] if ansible_check_mode else [])
           + (['--force'] if ansible_check_mode and lb_cluster_named is changed else []) }}
       register: lb_cluster_handed
+      # lbctl leaves out a path that is no part of the site.
+      failed_when: lb_cluster_handed.rc != 0 or lb_cluster_handed.stdout is search('(?m)^Left out')
       changed_when: lb_cluster_handed.stdout is not search('^Nothing (to deploy|was copied)')
   always:
     - name: Remove the folder
