@@ -154,10 +154,11 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
       ? "Copy it first. For the command, see: lbctl drift --now"
       : `Run ${renderInclude(id, detail)}, then deploy on ${node}.`,
   ],
-  otherEdit: ({ node, subject, detail }) => [
+  otherEdit: ({ node, subject, detail, isBehind }) => [
     `This would undo an edit on ${node}: "${subject}"` +
       (detail === "1" ? "." : ` and ${Number(detail) - 1} more.`),
-    `Make that edit here too, deploy from ${node}, or add --overwrite to discard it.`,
+    `Make that edit here too, ${isBehind ? "" : `deploy from ${node}, `}` +
+      "or add --overwrite to discard it.",
     "A file that each host makes for itself belongs in drift-ignore.",
   ],
   laterEdit: ({ node, subject, detail }) => [

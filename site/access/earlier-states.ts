@@ -1,5 +1,10 @@
 /** The states that a host's files have had, from the revision in force backwards. */
-import type { FileEntry, Revision, RevisionList } from "../../agent/core/deployment/index.ts";
+import {
+  type FileEntry,
+  isBeforePairing,
+  type Revision,
+  type RevisionList,
+} from "../../agent/core/deployment/index.ts";
 import {
   type Opener,
   openContentChanges,
@@ -24,9 +29,9 @@ export interface SiteHistory {
 export interface StepBack {
   /** They come on top of those of the steps before. */
   readonly changes: readonly ViewChange[];
-  /** The revision that it takes back. Absent: edits that were never deployed. */
-  readonly undone?: Revision;
-  /** The content that this revision has brought. */
+  /** When the earlier state was replaced. Absent: by edits that were never deployed. */
+  readonly endedAtMs?: number;
+  /** The content that came with the later state. */
   readonly carried: readonly ContentChange[];
 }
 
@@ -34,11 +39,16 @@ export interface StepBack {
 export async function* listStepsBack(history: SiteHistory): AsyncGenerator<StepBack, void> {
   const { store, list, obtain } = history;
   const placeOf = ({ content }: FileEntry): string => store.pathOf(content);
-  const find = (wanted: number) => list.revisions.find(({ number }) => number === wanted);
+  // A restore leaves the revisions that it has skipped, and they have served too.
+  const findBefore = ({ number, replaces }: Revision) =>
+    list.revisions.findLast(
+      (one) => one.number < number && (one.state === "deployed" || one.number === replaces),
+    );
+  const inForce = list.revisions.find(({ number }) => number === list.inForce);
   let later: { readonly revision?: Revision; readonly files: readonly FileEntry[] } = {
     files: history.present,
   };
-  for (let one = find(list.inForce); one !== undefined; one = find(one.replaces)) {
+  for (let one = inForce; one && !isBeforePairing(one); one = findBefore(one)) {
     const { revision: undone } = later;
     const patch = undone?.content || undone?.pages;
     if (!(await obtain([one.files, ...(patch ? [patch] : [])]))) return;
@@ -53,7 +63,9 @@ export async function* listStepsBack(history: SiteHistory): AsyncGenerator<StepB
       ...diffConfigurations([later.files, files], added, placeOf),
       ...toViewChanges(reversed, placeOf),
     ];
-    yield { changes, carried, ...(undone && { undone }) };
+    // The state of a restore is no revision, and may have begun at any time after this one.
+    const isNext = undone?.replaces === one.number;
+    yield { changes, carried, ...(undone && { endedAtMs: (isNext ? undone : one).atWallMs }) };
     later = { revision: one, files };
   }
 }

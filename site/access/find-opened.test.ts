@@ -156,6 +156,16 @@ suite("a command that takes an access rule back", () => {
     await assert.rejects(pair.checkRestore("ip2", text), /wouldOpen .*staff\/pay$/);
   });
 
+  test("a revision that only the other host's restore has skipped counts", async () => {
+    const { text } = pair.backUp("ip2");
+    await deploy(LOGIN);
+    await put("ip1", { [PAY]: "1" });
+    pair.included = [];
+    pair.restore("ip2", text);
+    await deploy(`${LOGIN} gzip on;`);
+    assert.equal(await rollBack({ revision: 2 }), `ip1 ${PAY}`);
+  });
+
   test("a join stops for the closed files of the joining host's own site", async () => {
     pair.restart("ip2", { losesState: true });
     await put("ip2", { "conf/main.conf": render(LOGIN), [PAY]: "1" });

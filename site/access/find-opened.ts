@@ -123,12 +123,12 @@ function judgeStep(
 }
 
 /** A rule counts from the time when it was written, because somebody may have loaded it by hand. */
-function findClosingTime({ changes, undone }: StepBack, later: ServedFiles): number {
+function findClosingTime({ changes, endedAtMs }: StepBack, later: ServedFiles): number {
   const times = changes.flatMap(({ path }) => {
     const real = later.view.realOf(path);
     return later.view.read.has(real) ? (lstatOf(path)?.ctimeMs ?? []) : [];
   });
-  const all = [...times, ...(undone ? [undone.atWallMs] : [])];
+  const all = [...times, ...(endedAtMs === undefined ? [] : [endedAtMs])];
   return all.length === 0 ? 0 : Math.min(...all);
 }
 

@@ -76,6 +76,13 @@ suite("a folder and the edits on the hosts", () => {
     await site.pass();
   });
 
+  test("a first folder that has changed that line before the hosts did is stopped", async () => {
+    site.write({ "conf/main": "3" });
+    fs.utimesSync(site.inFolder("conf/main"), 1, 1);
+    await site.deployByHand({ "conf/main": "2" });
+    await expectStop("conf/main");
+  });
+
   test("an edited file is not pruned, and becomes the hosts' own without --prune", async () => {
     await site.pass();
     await site.deployByHand({ "www/orders": "id\n1\n" });

@@ -5,11 +5,13 @@ import {
   byPath,
   type FileEntry,
   type FileScope,
+  isBeforePairing,
   isContent,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
 import { openContentChanges } from "../../migrations/index.ts";
 import { keepRenewals, listWay } from "../certificates/renewals.ts";
+import { lstatOf } from "../files/real-paths.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { type ClosedFile, type HandedFile, listClosed } from "../plan/choose-access.ts";
 import { isSameVersion, type PathHistory } from "../plan/folder-edits.ts";
@@ -56,11 +58,13 @@ export function readHistories(
     lineage,
     paths.filter((path) => !isKnown(path)),
   );
+  const writtenAtMs = new Map(handed.map((one) => [one.path, one.writtenAtMs ?? Infinity]));
   const describe = (path: string): PathHistory => ({
     // A record without versions still tells that no folder is newer than the revision in force.
     brought: versions.get(path) ?? (ofFolders.has(path) ? recorded.get(path) : undefined),
     former: former.get(path) ?? [],
     mayHaveGrown: !isKnown(path) && isContent(scope, path),
+    isOlder: (writtenAtMs.get(path) ?? Infinity) < (lstatOf(path)?.mtimeMs ?? 0),
   });
   return new Map(paths.map((path) => [path, describe(path)]));
 }
@@ -85,7 +89,7 @@ export function listLineage(
   if (current === undefined) return [];
   const before = revisions.find(({ number }) => number === (current.restores || current.replaces));
   // What a host had before the first deployment is no version of the site.
-  const isOfSite = before !== undefined && (before.state !== "found" || before.replaces !== 0);
+  const isOfSite = before !== undefined && !isBeforePairing(before);
   const isOlder = isOfSite && before.number < current.number;
   return [current, ...(isOlder ? listLineage(revisions, before) : [])];
 }

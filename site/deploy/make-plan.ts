@@ -491,12 +491,16 @@ function findContentPaths({ contentPaths = [] }: DeployRequest, layout: ContentL
 }
 
 /** Throws if an edit would be lost. */
-function refuseConflicts({ site: { conflicts }, restored, folder }: Found): void {
+function refuseConflicts({ site: { conflicts }, restored, folder, pair }: Found): void {
   const [first] = conflicts;
   if (first === undefined) return;
   const detail = String(new Set(conflicts.map(({ path }) => path)).size);
   const code = restored ? "laterEdit" : folder ? "folderEdit" : "otherEdit";
-  throw new Stopped(code, first.path, { node: first.node, detail });
+  throw new Stopped(code, first.path, {
+    node: first.node,
+    detail,
+    isBehind: !pair.there.isCurrent,
+  });
 }
 
 function restartFacts({ needsRestart, isReadAtStart }: ServerFiles, { needs }: Survey) {

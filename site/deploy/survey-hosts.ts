@@ -208,14 +208,16 @@ async function chooseWanted(
 }
 
 /**
- * The revisions against which the edits of the peer and of this host count, after a deployment
- * with `--alone`. If each host has made one, all that the peer has done since is an edit.
+ * The revisions against which the edits of the peer and of this host count: for a host that is
+ * behind, as after a restore, and for both after a deployment with `--alone`. If each host has made
+ * one, all that the peer has done since is an edit.
  */
-function listBases({ lists }: Known): readonly (Revision | undefined)[] {
+function listBases({ lists, current }: Known): readonly (Revision | undefined)[] {
   const [theirs, ours] = lists.map(({ inForce, revisions }) =>
     revisions.find(({ number }) => number === inForce),
   );
-  if (!theirs?.isAlone && !ours?.isAlone) return [];
+  if (!theirs?.isAlone && !ours?.isAlone)
+    return [theirs, ours].map((one) => (one?.number === current?.number ? undefined : one));
   const isSplit = theirs?.isAlone && ours?.isAlone && theirs.id !== ours.id;
   const isShared = ({ state, isAlone }: Revision): boolean => state === "deployed" && !isAlone;
   return [isSplit ? lists[0].revisions.findLast(isShared) : theirs, ours];

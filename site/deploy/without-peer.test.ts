@@ -62,7 +62,21 @@ suite("a deployment while the other host is offline", () => {
   test("an edit that the other host had before it failed is not lost", async () => {
     pair.put("ip2", { "conf/b": "by hand" });
     await deployAlone("ip1");
+    const { stop } = await pair.deploy("ip1");
+    assert.deepEqual([stop?.code, stop?.isBehind], ["otherEdit", true]);
+    const revision = pair.store("ip1").readList("web").inForce;
+    assert.equal((await pair.deploy("ip2", { revision })).stop?.code, "laterEdit");
+    assert.equal((await pair.deploy("ip2", { revision, overwrites: true })).stop, null);
+  });
+
+  test("nor is an edit on a host that is behind after a restore", async () => {
+    const { text } = pair.backUp("ip2");
+    await pair.deploy("ip1");
+    pair.restore("ip2", text);
+    pair.put("ip2", { "conf/b": "by hand" });
     assert.equal((await pair.deploy("ip1")).stop?.code, "otherEdit");
+    pair.put("ip2", { "conf/b": "1" });
+    assert.deepEqual([(await pair.deploy("ip1")).stop, onBoth("conf/a")], [null, ["2", "2"]]);
   });
 
   test("if each host has deployed alone, neither revision is lost unasked", async () => {

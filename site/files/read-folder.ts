@@ -165,7 +165,15 @@ class FolderReader {
       key: bytes && findKey(path, bytes),
       hasPasswords: !!bytes && hasPasswords(path, bytes),
     };
-    this.#files.push({ path, kind, content, mode, isClosed, ...secrets });
+    this.#files.push({
+      path,
+      kind,
+      content,
+      mode,
+      isClosed,
+      ...secrets,
+      writtenAtMs: stat.mtimeMs,
+    });
   }
 
   /** False if a umask has closed all of a plain folder. The one with full paths may be private. */

@@ -20,6 +20,8 @@ export interface HandedFile extends Pick<FileEntry, "path" | "kind" | "content" 
   /** Whether it has a private key. `likely`: only its name or its form says so. */
   readonly key: "sure" | "likely" | null;
   readonly hasPasswords: boolean;
+  /** When a file was last written in the folder. */
+  readonly writtenAtMs?: number;
 }
 
 /** A file that not all users can read, with the access that gives another file the same readers. */

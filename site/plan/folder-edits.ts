@@ -22,6 +22,8 @@ export interface PathHistory {
   readonly former: readonly BroughtVersion[];
   /** True for a page that no folder has brought. An application may have added to it. */
   readonly mayHaveGrown: boolean;
+  /** True if the host's file was written later. That decides a line which both have changed. */
+  readonly isOlder: boolean;
 }
 
 /** The changes from a host's files to the `next` ones that would undo an edit. */
@@ -37,10 +39,13 @@ export function listUndoneEdits(
     const history = histories.get(path);
     if (history === undefined || how === "access") return false;
     const [edited, handed] = [ofHost.get(path), ofFolder.get(path)];
-    const { brought, former, mayHaveGrown } = history;
+    const { brought, former, mayHaveGrown, isOlder } = history;
     if (brought !== undefined && !isSameVersion(brought, edited))
       return !keepsEdit(handed, { from: brought, to: edited }, readText);
     if (former.some((from) => predates(handed, { from, to: edited }, readText))) return true;
+    const isLacking = (from: BroughtVersion): boolean =>
+      !isSameVersion(from, edited) && !keepsEdit(handed, { from, to: edited }, readText);
+    if (isOlder && former.some(isLacking)) return true;
     const [start, whole] = [handed, edited].map((one) => one && readKnownText(one, readText));
     return mayHaveGrown && typeof start === "string" && whole?.startsWith(start) === true;
   });

@@ -47,8 +47,8 @@ export interface SurveyedHost {
   /** Its names and addresses. */
   readonly identity: readonly string[];
   /**
-   * After a deployment with `--alone`, the files against which its edits count. The common state
-   * is then older than one host's revision.
+   * The files against which its edits count, if the hosts have different revisions. The common
+   * state then fits only one of them.
    */
   readonly base?: readonly FileEntry[];
 }
@@ -267,12 +267,11 @@ function listConflicts(
 ) {
   const { here, there, restored, current } = survey;
   const states = { here: byPath(here.files), there: byPath(there.files) };
-  // Whoever asks for the revision in force, or has files that cannot serve, wants to be rid of
-  // them.
-  const isOwnKept =
-    (survey.isHandedIn || (restored !== undefined && restored.number !== current?.number)) &&
-    !here.isBroken &&
-    !here.isRefused;
+  // Whoever asks for the revision that this host has, or has files that cannot serve, wants to be
+  // rid of them.
+  const isOther =
+    restored !== undefined && (restored.number !== current?.number || !here.isCurrent);
+  const isOwnKept = (survey.isHandedIn || isOther) && !here.isBroken && !here.isRefused;
   const hosts = [there, ...(isOwnKept ? [here] : [])].filter((one) => one.isCurrent || one.base);
   const isHarmless = (path: string, known: Bases): boolean => {
     if (restored === undefined) return false;

@@ -89,6 +89,8 @@ export interface DeployStop {
   readonly example?: readonly [folder: string, file: string];
   /** The answer of the host that serves, and that of the new revision. */
   readonly answers?: readonly [before: string, after: string];
+  /** For `otherEdit`: that host lacks the revision in force, and so cannot deploy. */
+  readonly isBehind?: boolean;
   /** For `wouldOpen`, the first files that would become public. `detail` counts all. */
   readonly opened?: readonly string[];
   /** For that and for `onlyContent`, the files that the rollback would leave. */

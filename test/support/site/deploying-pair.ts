@@ -3,6 +3,7 @@
  * are real. The agent and the server are mocks: no server runs, and its test fails on request.
  */
 import assert from "node:assert/strict";
+import { statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import {
@@ -276,10 +277,14 @@ export class DeployingPair extends SitePair {
         if (this.stagedOn[node] !== "") return null;
         const [known, files] = [store.readFiles(from), store.readFiles(to)];
         const putting = { scope, known, keptFolder: null, mayExpose: true };
+        const times = known.flatMap(({ path, kind }) =>
+          kind === "file" ? { path, time: statSync(path).mtimeMs / 1000 } : [],
+        );
         putFiles(store, { ...putting, files, gone });
         const input = { described: given, layout };
         const survey = await surveyInPlace({ ...places, store }, Object(server), input);
         putFiles(store, { ...putting, files: known, gone: files.map(({ path }) => path) });
+        for (const { path, time } of times) utimesSync(path, time, time);
         return JSON.stringify(survey);
       },
       link: {
