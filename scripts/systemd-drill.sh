@@ -261,6 +261,8 @@ has_init_case() {
 
 # Runs the drill on hosts made of the layer and the tree, and ends with its status.
 run_hosts() {
+  # The hosts have no network, and Node.js would read these certificates at each start.
+  unset NODE_EXTRA_CA_CERTS
   unshare --net --mount --pid --fork --kill-child --mount-proc \
     bash -c 'node --import=./scripts/typescript.mjs "$0" "$@"; exit $?' "$main" \
     --base "$layer:$tree" --work "$work" --group "$group" \
