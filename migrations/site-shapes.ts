@@ -57,6 +57,7 @@ export const REVISION = object({
   pages: optional(TEXT),
   brought: optional(TEXT),
   isFromFolder: optional(TRUE),
+  carried: optional(TEXTS),
   commit: optional(object({ id: TEXT, subject: TEXT, hasUncommittedChanges: FLAG })),
   isAlone: optional(TRUE),
 });

@@ -444,6 +444,9 @@ export function renderDeployPlan(plan: ShownPlan, isFull = false): string {
         ({ node, path }) => `Overwrites a manual edit on ${node} (a copy is kept): ${path}`,
       ),
     ),
+    ...(plan.hasUncommittedChanges
+      ? ["The checkout has uncommitted changes, which are deployed."]
+      : []),
     ...renderUnremoved(plan, isFull),
     ...brief(plan.unread.map(({ node, path }) => `The server on ${node} has not read ${path}`)),
     ...(plan.withdrawnBy === 0

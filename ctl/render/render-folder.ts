@@ -16,6 +16,7 @@ const NAMES_SHOWN = 8;
 const LEFT_OUT: Readonly<Record<LeftOutPath["why"], string>> = {
   beside: "Left out as no part of the site",
   ignored: "Left out because Git ignores it",
+  stray: "Left out because Git does not track it",
   sparse: "Left as it is on the hosts, because the checkout is sparse",
 };
 

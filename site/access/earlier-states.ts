@@ -39,10 +39,11 @@ export interface StepBack {
 export async function* listStepsBack(history: SiteHistory): AsyncGenerator<StepBack, void> {
   const { store, list, obtain } = history;
   const placeOf = ({ content }: FileEntry): string => store.pathOf(content);
-  // A restore leaves the revisions that it has skipped, and they have served too.
-  const findBefore = ({ number, replaces }: Revision) =>
+  // The copy of a revision of `--alone` names the one before that as replaced.
+  const findBefore = ({ number, replaces, files }: Revision) =>
     list.revisions.findLast(
-      (one) => one.number < number && (one.state === "deployed" || one.number === replaces),
+      (one) =>
+        one.number === replaces || (one.number < number && one.isAlone && one.files === files),
     );
   const inForce = list.revisions.find(({ number }) => number === list.inForce);
   let later: { readonly revision?: Revision; readonly files: readonly FileEntry[] } = {
@@ -63,9 +64,7 @@ export async function* listStepsBack(history: SiteHistory): AsyncGenerator<StepB
       ...diffConfigurations([later.files, files], added, placeOf),
       ...toViewChanges(reversed, placeOf),
     ];
-    // The state of a restore is no revision, and may have begun at any time after this one.
-    const isNext = undone?.replaces === one.number;
-    yield { changes, carried, ...(undone && { endedAtMs: (isNext ? undone : one).atWallMs }) };
+    yield { changes, carried, ...(undone && { endedAtMs: undone.atWallMs }) };
     later = { revision: one, files };
   }
 }

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, renameSync, statSync, utimesSync } from "node
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
 import { type Command, DeployingPair } from "../../test/support/site/deploying-pair.ts";
+import { SiteFolder } from "../../test/support/site/site-folder.ts";
 import type { Host } from "../../test/support/site/site-pair.ts";
 
 const LOGIN = "location /staff/ { auth_basic staff; }";
@@ -164,6 +165,18 @@ suite("a command that takes an access rule back", () => {
     pair.restore("ip2", text);
     await deploy(`${LOGIN} gzip on;`);
     assert.equal(await rollBack({ revision: 2 }), `ip1 ${PAY}`);
+  });
+
+  test("a folder that drops the rule publishes pages, and stops for an upload", async () => {
+    await deploy(LOGIN, { "www/staff/page": "1" });
+    await put("ip2", { [PAY]: "1" });
+    const folder = new SiteFolder();
+    folder.put({ [pair.site.at("conf/main.conf")]: render("") });
+    const command = { revision: null, from: folder.top, overwrites: true };
+    assert.equal(await rollBack(command), `ip2 ${PAY}`);
+    await put("ip2", { [PAY]: null });
+    assert.equal(await rollBack(command), 0);
+    folder.remove();
   });
 
   test("a join stops for the closed files of the joining host's own site", async () => {

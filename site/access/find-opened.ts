@@ -20,6 +20,8 @@ export interface GoingBack extends NamedSite {
   readonly history: SiteHistory;
   /** True for a file that the returning configuration has served as it is now. */
   readonly wasServed?: (file: WalkedFile) => boolean;
+  /** The real paths that the operator means to publish. It is asked only if a file would open. */
+  readonly listIntended?: () => Promise<ReadonlySet<string>>;
 }
 
 /** A file that is closed in all states that were looked at so far. */
@@ -52,9 +54,9 @@ export async function findOpened(given: GoingBack): Promise<readonly string[]> {
     hidden.push(...result.hidden);
     [closed, later] = [result.closed, earlier];
   }
-  return [...hidden, ...closed]
-    .flatMap(({ real, hasRule }) => (hasRule ? real : []))
-    .sort(compareText);
+  const opened = [...hidden, ...closed].flatMap(({ real, hasRule }) => (hasRule ? real : []));
+  const intended = opened.length > 0 ? await given.listIntended?.() : undefined;
+  return opened.filter((real) => !intended?.has(real)).sort(compareText);
 }
 
 /** The files that are more open after the command than in one of the present states. */

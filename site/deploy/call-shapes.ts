@@ -108,7 +108,10 @@ const SHAPES = {
     object({ resource, from: TEXT, to: TEXT, gone: TEXTS, layout: optional(LAYOUT) }),
     nullable(TEXT),
   ],
-  checkAccess: [object({ resource, from: TEXT, to: TEXT, gone: TEXTS, content: TEXT }), NOTHING],
+  checkAccess: [
+    object({ resource, from: TEXT, to: TEXT, gone: TEXTS, content: TEXT, isFolder: FLAG }),
+    NOTHING,
+  ],
   packages: [object({ paths: TEXTS }), VALUES],
   served: [OF_RESOURCE, SERVED],
   needs: [OF_RESOURCE, NEEDS],

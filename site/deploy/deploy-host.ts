@@ -38,6 +38,7 @@ import {
 } from "../../resource-agents/server-process/site-path.ts";
 import { diffConfigurations, toViewChanges } from "../access/changed-view.ts";
 import { isAmong } from "../access/find-opened.ts";
+import { spareOwnPages } from "../access/own-pages.ts";
 import { refuseOpening } from "../access/refuse-opening.ts";
 import { readCommonState, recordCommonState, toStored } from "../drift/baseline.ts";
 import { type HostHistory, readMarks } from "../drift/reverted-host.ts";
@@ -238,7 +239,8 @@ export interface Requests {
   readonly stage: [Staged & { readonly resource: string }, string | null];
   /** Throws if the change would make closed files public. `content`: as `Plan` has its digest. */
   readonly checkAccess: [
-    Omit<Staged, "layout"> & Readonly<Record<"resource" | "content", string>>,
+    Omit<Staged, "layout"> &
+      Readonly<Record<"resource" | "content", string>> & { readonly isFolder: boolean },
     null,
   ];
   readonly packages: [{ readonly paths: readonly string[] }, Record<string, string>];
@@ -485,6 +487,8 @@ async function checkAccess(host: Host, asked: Requests["checkAccess"][0]): Promi
   await fetchRevision(host, asked.from);
   const [present, list] = [store.readFiles(asked.from), store.readList(asked.resource)];
   const placeOf = (entry: FileEntry): string => store.pathOf(entry.content);
+  const obtain = (digests: readonly string[]) => isStillStored(fetchObjects(host, digests));
+  const history = { store, list, present, obtain };
   await refuseOpening({
     name: described.order.agent.type,
     site: list.site ?? (await (await host.openServer(described, host)).readSource()),
@@ -492,9 +496,11 @@ async function checkAccess(host: Host, asked: Requests["checkAccess"][0]): Promi
       ...diffConfigurations([present, store.readFiles(asked.to)], asked.gone, placeOf),
       ...toViewChanges(content, placeOf),
     ],
-    history: { store, list, present, obtain: (all) => isStillStored(fetchObjects(host, all)) },
+    history,
     // A joining host has no records. The files that the other one has too are the site's.
-    wasServed: isAmong(list.inForce === 0 ? common : []),
+    ...(list.inForce === 0
+      ? { wasServed: isAmong(common) }
+      : asked.isFolder && spareOwnPages(history)),
   });
   return null;
 }

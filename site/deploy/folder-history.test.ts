@@ -83,6 +83,16 @@ suite("a folder and the edits on the hosts", () => {
     await expectStop("conf/main");
   });
 
+  test("the rollback of a folder keeps an edit that has only gone along with it", async () => {
+    site.write({ "conf/users": null });
+    await site.pass();
+    site.pair.put("ip1", { "conf/users": WITHOUT_BOB });
+    site.write({ "conf/main": "2" });
+    await site.pass();
+    await site.rollBack();
+    assert.deepEqual(site.read(["conf/main", "conf/users"]), ["1", WITHOUT_BOB]);
+  });
+
   test("an edited file is not pruned, and becomes the hosts' own without --prune", async () => {
     await site.pass();
     await site.deployByHand({ "www/orders": "id\n1\n" });

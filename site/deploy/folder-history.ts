@@ -64,7 +64,9 @@ export function readHistories(
     brought: versions.get(path) ?? (ofFolders.has(path) ? recorded.get(path) : undefined),
     former: former.get(path) ?? [],
     mayHaveGrown: !isKnown(path) && isContent(scope, path),
-    isOlder: (writtenAtMs.get(path) ?? Infinity) < (lstatOf(path)?.mtimeMs ?? 0),
+    isOlder:
+      (lstatOf(path)?.mtimeMs ?? 0) >
+      Math.max(writtenAtMs.get(path) ?? Infinity, lineage.at(-1)?.atWallMs ?? 0),
   });
   return new Map(paths.map((path) => [path, describe(path)]));
 }

@@ -37,7 +37,7 @@ import { withHanded, withinFiles, withRestored } from "../plan/hand-in.ts";
 import { listRevisions, NAMED_MAX } from "../plan/list-revisions.ts";
 import { type PairSurvey, planSite, type SitePlan } from "../plan/plan-site.ts";
 import { isSameEntry } from "../plan/three-way.ts";
-import { checkOpening } from "./check-opening.ts";
+import { findOpening } from "./check-opening.ts";
 import { chooseRestored } from "./choose-restored.ts";
 import {
   ask,
@@ -115,7 +115,7 @@ export async function makePlan(given: Host, request: DeployRequest) {
     {
       ...{ ...found, request, changes, edited, undefinedNames, patch, brought },
       ...{ configCount: configured.length, isCatchingUp: isCatchingUp(request, found) },
-      joining: listJoining(found),
+      ...{ joining: listJoining(found), carried: listCarried(found) },
     },
     { node, id: randomUUID(), atWallMs: Date.now() },
   );
@@ -200,6 +200,16 @@ function describeHandedIn({ pair, site }: Found): NonNullable<Plan["handedIn"]> 
     added: site.files.flatMap(({ path, isSingle }) => (isSingle && !present.has(path) ? path : [])),
     edited: site.edits.flatMap(({ lost }) => lost.map(({ path }) => path)),
   };
+}
+
+/** The edits of the leader that go along with a folder, such as a new password. */
+function listCarried({ folder, pair, site, current }: Found): readonly string[] {
+  if (folder === null || current === undefined) return [];
+  const [present, next] = [byPath(pair.here.files), byPath(site.files)];
+  const handed = new Set([...folder.handed.map(({ path }) => path), ...folder.dropped]);
+  return site.changes
+    .map(({ path }) => path)
+    .filter((path) => !handed.has(path) && isSameEntry(present.get(path), next.get(path)));
 }
 
 /** Before the first revision, the leader's files are the site. */
@@ -580,8 +590,12 @@ async function check(
   const stops = read.filter(({ code }) => newRoots.length === 0 || code !== "lacksFile");
   refuse(stops);
   refuseConflicts(given);
-  await checkOpening(host, plan, { ...given, staying: given.site.content.pages });
-  const { unseen, down, failed } = await tryAhead(host, plan, given.begun);
+  const [opening, { unseen, down, failed }] = await Promise.all([
+    findOpening(host, plan, { ...given, staying: given.site.content.pages }),
+    tryAhead(host, plan, given.begun),
+  ]);
+  // A configuration that fails its test may be misread.
+  if (opening !== undefined) throw failed ?? opening;
   refuse(down);
   // The test may miss the new roots. It is repeated once they are included.
   if (failed !== undefined && newRoots.length === 0) throw failed;

@@ -38,6 +38,7 @@ export function showPlan(
     nodes: (revision.isAlone ? hosts.slice(0, 1) : order).map((one) => one.node),
     needsRestart,
     ...(isInPlace && { isInPlace }),
+    ...(revision.commit?.hasUncommittedChanges && { hasUncommittedChanges: true as const }),
     move: !isMoving ? "none" : handsOver ? "handover" : "stop",
     isTried: order[0]?.pid !== 0,
   } as const;

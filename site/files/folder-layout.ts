@@ -13,7 +13,7 @@ import { lstatOf } from "./real-paths.ts";
 const OF_CHECKOUT = /\/\.(?:git(?:attributes|ignore|keep|modules)|DS_Store)$/;
 const ABOUT_REPOSITORY = /^(?:readme|licen[cs]e|copying|changelog|contributing)(?:$|[.-])|\.md$/i;
 /** Hidden names that servers read. */
-const HIDDEN_OF_SITE = /^\.(?:ht|well-known$|user\.ini$)/;
+export const HIDDEN_OF_SITE = /^\.(?:ht|well-known$|user\.ini$)/;
 const TOOL_FILE = /^(?:\w+file|(?:docker-)?compose\b.*|ansible\.cfg|.*\.sh)$/;
 const TOOL_FOLDER =
   /^(?:docs?|scripts?|bin|tools|tests?|ci|examples?|ansible|roles|terraform|docker|deploy)$/;

@@ -46,6 +46,14 @@ suite("a deployment from a Git checkout", () => {
     });
   }
 
+  test("hidden files and editors' copies are deployed only if Git tracks them", async () => {
+    run("touch d/.tracked; commit; mkdir d/.vim; touch d/.env d/b~ d/.vim/x d/.htaccess");
+    const { shown } = await site.pass(from());
+    const names = ["d/.tracked", "d/.htaccess", "d/.env", "d/b~", "d/.vim/x"];
+    assert.deepEqual(read(...names), ["", "", false, false, false]);
+    assert.equal(shown?.hasUncommittedChanges, true);
+  });
+
   test("a folder that Git ignores as a whole, or without .git, is a plain one", async () => {
     run("echo build >.gitignore; mkdir build; echo c >build/.gitignore; touch build/c");
     await site.pass(from("site/build"));

@@ -29,6 +29,8 @@ export interface Checkout {
   readonly unfiltered: ReadonlySet<string>;
   /** The paths that differ from the commit: changed, added and removed ones. */
   readonly uncommitted: readonly string[];
+  /** Those of them that were never added. */
+  readonly untracked: ReadonlySet<string>;
   /** Null before the first commit. */
   readonly commit: Pick<Commit, "id" | "subject"> | null;
 }
@@ -71,7 +73,7 @@ export function readCheckout(top: string, folder = top): Checkout {
   );
   const files = [...tracked.map(({ place }) => place), ...untracked];
   return {
-    ...{ top, uncommitted, commit: readCommit(git) },
+    ...{ top, uncommitted, untracked: new Set(untracked), commit: readCommit(git) },
     listed: new Set(files.flatMap((place) => [...listParents(place), place])),
     submodules: having(({ mode, tag }) => mode === SUBMODULE_MODE && tag !== "S"),
     unmerged: having(({ stage }) => stage !== "0"),

@@ -14,10 +14,11 @@ import {
 import { compareText, isWithin, listParents } from "../../base/index.ts";
 import { listFolder } from "../../linux/host-checks/index.ts";
 import { ENTRIES_MAX } from "../inventory/inventory.ts";
+import { isByProduct } from "../plan/by-products.ts";
 import type { HandedFile } from "../plan/choose-access.ts";
 import { isUnnameable } from "../plan/content-layout.ts";
 import { findKey, hasPasswords } from "./find-secrets.ts";
-import { type FolderPlace, openJudge } from "./folder-layout.ts";
+import { type FolderPlace, HIDDEN_OF_SITE, openJudge } from "./folder-layout.ts";
 import {
   type Checkout,
   findWorkTree,
@@ -127,6 +128,8 @@ class FolderReader {
       return this.#leaveOut(place, "ignored", kind === "folder");
     }
     if (verdict === "beside") return this.#leaveOut(place, "beside", kind === "folder");
+    if (checkout?.untracked.has(place) && isStray(place.slice(checkout.top.length)))
+      return this.#leaveOut(place, "stray");
     if (verdict !== "take")
       throw refuseFolder(verdict.fault, verdict.fault === "outside" ? path : place);
     if (stat === null && !isUnnameable(path)) throw new Stopped("changed");
@@ -209,4 +212,10 @@ class FolderReader {
 function toFolderEntry(path: string): HandedFile {
   const open = { mode: 0o755, isClosed: false, key: null, hasPasswords: false };
   return { path, kind: "folder", content: "", ...open };
+}
+
+/** True for a hidden file or an editor's copy, which is deployed only if Git tracks it. */
+function isStray(path: string): boolean {
+  const isHidden = (name: string): boolean => name.startsWith(".") && !HIDDEN_OF_SITE.test(name);
+  return isByProduct(path) || path.endsWith("#") || path.split("/").some(isHidden);
 }

@@ -22,7 +22,7 @@ export interface PathHistory {
   readonly former: readonly BroughtVersion[];
   /** True for a page that no folder has brought. An application may have added to it. */
   readonly mayHaveGrown: boolean;
-  /** True if the host's file was written later. That decides a line which both have changed. */
+  /** True if the host's file was written after the folder's, and after the pairing. */
   readonly isOlder: boolean;
 }
 
@@ -45,7 +45,8 @@ export function listUndoneEdits(
     if (former.some((from) => predates(handed, { from, to: edited }, readText))) return true;
     const isLacking = (from: BroughtVersion): boolean =>
       !isSameVersion(from, edited) && !keepsEdit(handed, { from, to: edited }, readText);
-    if (isOlder && former.some(isLacking)) return true;
+    const isUnrecorded = mayHaveGrown && former.length === 0;
+    if (isOlder && (isUnrecorded || former.some(isLacking))) return true;
     const [start, whole] = [handed, edited].map((one) => one && readKnownText(one, readText));
     return mayHaveGrown && typeof start === "string" && whole?.startsWith(start) === true;
   });

@@ -108,7 +108,12 @@ export function listTouched(
   const isNamed = ({ changes, changeCount, configCount = changeCount }: Revision): boolean =>
     configCount <= changes.length;
   if (!isWhole || !undone.every(isNamed)) return null;
-  return new Set(undone.flatMap(({ changes }) => changes.map(({ path }) => path)));
+  // The rollback of a folder is not about the edits that went along with it.
+  return new Set(
+    undone.flatMap(({ changes, carried }) =>
+      changes.flatMap(({ path }) => (carried?.includes(path) ? [] : path)),
+    ),
+  );
 }
 
 /** The files of a rollback, where each of `paths` stays as both hosts last had it. */

@@ -170,8 +170,11 @@ export interface NewRoot {
 export interface LeftOutPath {
   /** Its path in that folder; that of a folder ends with a slash. */
   readonly name: string;
-  /** `beside`: it is no part of the site. `sparse`: only the commit has it. */
-  readonly why: "beside" | "ignored" | "sparse";
+  /**
+   * `beside`: it is no part of the site. `sparse`: only the commit has it. `stray`: it is hidden or
+   * an editor's copy, and Git does not track it.
+   */
+  readonly why: "beside" | "ignored" | "sparse" | "stray";
 }
 
 /** A deployment before it begins. */
@@ -210,6 +213,8 @@ export interface ShownPlan {
   }[];
   /** With `--from`: files that an earlier folder has brought, and that stay without `--prune`. */
   readonly unpruned?: readonly string[];
+  /** With `--from`: the folder is a checkout, and a file of the site differs from its commit. */
+  readonly hasUncommittedChanges?: true;
   /** With `--from`: the first parts of the folder that are not deployed, for each reason. */
   readonly leftOut?: readonly LeftOutPath[];
   /**

@@ -98,6 +98,8 @@ export interface Revision {
   readonly brought?: string;
   /** It was made by `deploy --from`. Older revisions do not say so. */
   readonly isFromFolder?: true;
+  /** The first of its changes that were edits on the host, and not the folder's. */
+  readonly carried?: readonly string[];
   /** Present if that folder was in a work tree of Git. */
   readonly commit?: Commit;
   /** It was deployed while the other host was offline. */

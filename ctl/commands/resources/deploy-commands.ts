@@ -300,8 +300,10 @@ async function take(
   switch (news.kind) {
     case "list": {
       const revisions = news.list.revisions.map(
-        ({ files, id: _id, undefinedNames, content, pages, brought, configCount, ...shown }) =>
-          shown,
+        ({ files, id: _id, undefinedNames, content, pages, brought, configCount, ...rest }) => {
+          const { carried, ...shown } = rest;
+          return shown;
+        },
       );
       call.show(
         { resource: news.resource, inForce: news.list.inForce, revisions },

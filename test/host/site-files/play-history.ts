@@ -319,7 +319,9 @@ class Player {
     const setup = this.#setupOf(outcome.before[host]);
     const isLoaded = this.#differ(setup, outcome.before[otherOf(host)]).length === 0;
     const { [this.#site.root]: _link, ...configs } = setup;
-    this.#backup = isLoaded ? configs : {};
+    // Nothing compares these hosts in the background, so they may not know of a shared edit.
+    const isLeftOut = this.#hasEdits && outcome.output.includes("its last change is not deployed");
+    this.#backup = isLoaded && !isLeftOut ? configs : {};
   }
 
   async #restore(host: Host): Promise<void> {
