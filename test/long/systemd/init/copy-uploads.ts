@@ -17,13 +17,17 @@ const COPY_LIMIT_MS = 300_000;
 const PREPARE = `${installing("rsync")}; install -d -o www-data -g www-data ${UPLOADS}
   mkdir -p -m 700 /root/.ssh; ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
   systemctl start ssh; systemctl enable --now apache2`;
+/** What the other host has yet to fetch when this one crashes. */
+const LAST_CHANGES = `cd ${UPLOADS}; chown root closed; chmod 700 closed
+  printf ' and half' >>film.mp4; printf older >older.txt; touch -d 2020-01-01 film.mp4 older.txt
+  rm folder; mkdir folder; printf inner >folder/inner`;
 const REMOVE = `systemctl disable --now copy-uploads@${FIRST}.timer copy-uploads@${SECOND}.timer
-  lbctl cluster destroy --yes; rm -rf ${UPLOADS} ${REPLACED} /root/.ssh
+  lbctl cluster destroy --yes; rm -rf ${UPLOADS} ${REPLACED} /var/lib/copy-uploads /root/.ssh
   rm -f /usr/local/sbin/copy-uploads /etc/systemd/system/copy-uploads@.*`;
 
 export const COPY_UPLOADS: InitCase = {
   name: "copy-uploads",
-  promise: "the recipe keeps uploads the same through a failover and a return, and loses none",
+  promise: "the recipe keeps uploads whole, closed and the same through a failover and a return",
   run: async (hosts) => {
     try {
       await followRecipe(hosts);
@@ -69,6 +73,9 @@ async function followRecipe(hosts: Hosts): Promise<void> {
   await must(hosts, ip2, "lbctl join -", secret);
   for (const name of ["2026/a photo.jpg", "deleted.txt", "shop.sqlite", "shop.db", "shop.db-wal"])
     await upload(ip1, name, "first");
+  for (const name of ["closed/passport.pdf", "older.txt", "folder"])
+    await upload(ip1, name, "first");
+  await upload(ip1, "film.mp4", "half");
   await ip1.must(["ln", "-s", "/etc/hostname", `${UPLOADS}/link`]);
   for (const { commands } of readDocument(readFileSync(RECIPE, "utf8"))) {
     for (const { place, text } of commands) {
@@ -77,7 +84,11 @@ async function followRecipe(hosts: Hosts): Promise<void> {
     }
   }
   await untilServed("2026/a photo.jpg", "first", SECOND);
-  await untilServed("deleted.txt", "first", SECOND);
+  await untilServed("older.txt", "first", SECOND);
+  // The copy has to record that on both hosts before one of them crashes.
+  const state = ["systemctl", "show", "--value", "-p", "ActiveState", `copy-uploads@${FIRST}`];
+  const isOver = async () => (await ip2.must(state)).trim() === "inactive";
+  await until("the copy has ended", COPY_LIMIT_MS, isOver);
 }
 
 async function failOverAndReturn(hosts: Hosts): Promise<string> {
@@ -87,6 +98,7 @@ async function failOverAndReturn(hosts: Hosts): Promise<string> {
   const timer = `copy-uploads@${FIRST}.timer`;
   await ip2.must(["systemctl", "stop", timer, timer.replace(".timer", ".service")]);
   await upload(ip1, "last.txt", "last");
+  await ip1.must(["sh", "-ec", LAST_CHANGES]);
   const pid = ip1.initPid ?? 0;
   ip1.crash();
   await ip1.untilGone(pid);
@@ -99,11 +111,15 @@ async function failOverAndReturn(hosts: Hosts): Promise<string> {
   await ip1.boot();
   const expected = {
     ...{ "last.txt": "last", "during.txt": "during" },
-    ...{ "2026/a photo.jpg": "newer", "deleted.txt": "first" },
+    ...{ "2026/a photo.jpg": "newer", "deleted.txt": "404", "closed/passport.pdf": "403" },
+    ...{ "film.mp4": "half and half", "older.txt": "older", "folder/inner": "inner" },
   };
   for (const host of [FIRST, SECOND])
     for (const [name, text] of Object.entries(expected)) await untilServed(name, text, host);
-  assert.equal(await ip1.must(["sh", "-c", `cat ${REPLACED}/*/2026/*`]), "first");
+  assert.equal(
+    await ip1.must(["sh", "-c", `cat ${REPLACED}/*/2026/* ${REPLACED}/*/deleted.txt`]),
+    "firstfirst",
+  );
   const list = `cd ${UPLOADS}; find . -mindepth 1 -printf '%p %u %m\\n' | sort`;
   const [first = "", second = ""] = await Promise.all(
     both.map((one) => one.must(["sh", "-c", list])),
@@ -115,5 +131,5 @@ async function failOverAndReturn(hosts: Hosts): Promise<string> {
     first.split("\n").filter((line) => !isLeftOut(line)),
   );
   await untilReady(hosts);
-  return "both hosts serve all uploads, and the replaced one is kept";
+  return "both hosts serve all uploads, and the replaced and deleted ones are kept";
 }
