@@ -32,7 +32,7 @@ argument_specs:
             type: path
             required: true
           mode:
-            description: Its mode, such as "0600". An existing file never gets more readers.
+            description: Its mode, in quotes, such as "0600". An existing file never gets more readers.
             type: str
       lb_cluster_server_packages:
         description: More packages of the distribution, such as mod_ssl.

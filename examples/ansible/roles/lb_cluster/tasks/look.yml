@@ -1,3 +1,17 @@
+# YAML reads 0640 as the number 416, and a template can turn that into the mode 0416, which lets
+# every user write. A text without the leading zero may be such a number.
+- name: Make sure that each mode is a text
+  ansible.builtin.assert:
+    that: item.mode is string and item.mode is not match('[1-9]|[0-9]{1,3}$')
+    fail_msg: >-
+      mode {{ item.mode }} of {{ item.dest }}: expected a text in quotes with a leading zero,
+      such as "0640"
+    quiet: true
+  loop: "{{ lb_cluster_server_files }}"
+  loop_control:
+    label: "{{ item.dest }}"
+  when: item.mode | default(none) is not none
+
 - name: Look whether the host is in a cluster
   ansible.builtin.stat:
     path: /etc/lb-cluster/cluster.yaml

@@ -5,7 +5,8 @@
   register: lb_cluster_ready
   changed_when: false
   check_mode: false
-  until: lb_cluster_ready.rc == 0 and lb_cluster_able | length > 0
+  # From ansible-core 2.19 on, a template without output gives None.
+  until: lb_cluster_ready.rc == 0 and lb_cluster_able is truthy
   retries: "{{ lb_cluster_ready_retries | default(60) }}"
   delay: 1
   vars:
