@@ -70,6 +70,11 @@ export const DOCTOR_CODES = {
     "confined users cannot use lbctl, and under Debian's policy lb-agent does not start",
   ],
   "status-page": ["service", "the cluster uses this page to check that httpd still works"],
+  "status-page-open": ["service", "the URLs of clients can contain tokens and private links"],
+  "status-page-open-beside-own": [
+    "nothing",
+    "the URLs of clients can contain tokens, but httpd's own page is open to local users too",
+  ],
   "tool-missing": ["failover", "a takeover is slower, or cannot be announced"],
   "name-unclear": ["failover", "commands that name a host reach the wrong one, or none"],
   "clocks-apart": ["nothing", "the logs of the two hosts do not line up, and certificates fail"],

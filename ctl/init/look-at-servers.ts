@@ -60,6 +60,7 @@ import {
   readCommandLine,
 } from "./running-server.ts";
 import { pickSelinux } from "./selinux-needs.ts";
+import { findOpeningLine, hasStatusPage } from "./status-page.ts";
 
 const ASK_MAX_MS = 30_000;
 /** Ports that SELinux lets httpd listen on, the usual one first. */
@@ -269,22 +270,28 @@ function findStatusFile({ server, configs }: FoundServer): string {
   return configs.length > 0 && existsSync(resolve(path, "..")) ? path : "";
 }
 
-/** True if the files have a status page on a listener of its own at this port. */
-function hasStatusPage({ configs }: FoundServer, port: number): boolean {
-  const page = new RegExp(
-    `^\\s*<VirtualHost 127\\.0\\.0\\.1:${port}>[^]*^\\s*SetHandler\\s+server-status`,
-    "im",
-  );
-  return configs.some((path) => page.test(readText(path)));
+function hasPageAt({ configs }: FoundServer, port: number): boolean {
+  return configs.some((path) => hasStatusPage(readText(path), port));
 }
 
-/** Null: there is no place for a page. The agent then asks what the server has. */
+/** Null: there is no safe place for a page. The agent then asks what the server has. */
 function chooseStatusPort(found: FoundServer, wanted: number | undefined): number | null {
   const ports = wanted === undefined ? STATUS_PORTS : [wanted];
-  const present = ports.find((port) => hasStatusPage(found, port));
+  const present = ports.find((port) => hasPageAt(found, port));
   if (present !== undefined) return present;
   const file = findStatusFile(found);
   if (file === "" || existsSync(file)) return null;
+  const opening = findOpeningLine(
+    [...found.mainFiles, ...found.named].map(readText).join("\n"),
+    found.modules.some((path) => path.endsWith("/mod_status.so")),
+  );
+  if (opening !== null && wanted === undefined) return null;
+  if (opening !== null) {
+    throw refused(
+      `--status-port ${wanted}: with "${opening}", others could read a status page; ` +
+        "leave the option out, and httpd is checked without one",
+    );
+  }
   const taken = [...readListening(), ...found.listeners].map(({ port }) => port);
   const free = ports.find((port) => !taken.includes(port));
   if (free !== undefined) return free;
@@ -431,7 +438,7 @@ export async function lookAtServer(
   const lookAtPage = async (): Promise<ServerState["statusPage"]> => {
     if (pid !== 0 && (await explainFailing(server, paths)) === "") return "fine";
     const { port } = new URL(server.parameters["statusurl"] ?? "");
-    if (!hasStatusPage(await readServer(server, paths), Number(port))) return "missing";
+    if (!hasPageAt(await readServer(server, paths), Number(port))) return "missing";
     return pid === 0 ? "fine" : "unread";
   };
   // `init` restarts no server, so a reload has to do here.

@@ -12,6 +12,7 @@ import {
 import { addressFamily, nameFirst } from "../../base/index.ts";
 import type { ClosedZone } from "../doctor/check-firewall.ts";
 import { type AddressRecipe, isUnit, type ServerRecipe } from "./recipe.ts";
+import { renderStatusPage } from "./status-page.ts";
 
 const NONLOCAL_FILE = "/etc/sysctl.d/99-z-lb-cluster-bind.conf";
 export const SERVICES: Readonly<Record<string, string>> = { "80/tcp": "http", "443/tcp": "https" };
@@ -231,30 +232,6 @@ function planStatusPage({ server, pid, unit, statusPage }: ServerState): readonl
 export function planWitnessCa(path: string, pem: string): readonly InitStep[] {
   const run = [writeFile(path, pem)];
   return pem === "" ? [] : [{ key: "witness", text: `write ${path}`, run, files: [path] }];
-}
-
-/** It needs no module that the server has not loaded, except for the one that it loads itself. */
-function renderStatusPage(place: string, file: string): string {
-  const modules = file.startsWith("/etc/apache2/") ? "/usr/lib/apache2/modules" : "modules";
-  return `# Written by lbctl init: the status page that the cluster reads, for this host alone.
-<IfModule !status_module>
-  LoadModule status_module ${modules}/mod_status.so
-</IfModule>
-Listen ${place}
-<VirtualHost ${place}>
-  ServerName localhost
-  <IfModule remoteip_module>
-    RemoteIPProxyProtocol Off
-  </IfModule>
-  <Location "/server-status">
-    <IfModule proxy_module>
-      ProxyPass "!"
-    </IfModule>
-    SetHandler server-status
-    Require all granted
-  </Location>
-</VirtualHost>
-`;
 }
 
 /** The state of lb-agent on this host. */

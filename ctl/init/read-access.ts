@@ -7,6 +7,7 @@ import { findInForce } from "../commands/configuration/kept-configurations.ts";
 import { failed } from "../ctl-error.ts";
 import { checkOpenedPorts } from "../doctor/check-exposure.ts";
 import { askRoute } from "../doctor/check-network.ts";
+import { checkOpenStatusPage } from "../doctor/check-status-page.ts";
 import { toReported } from "../doctor/doctor-finding.ts";
 import { readHostFirewall } from "../firewall/host-firewall.ts";
 import type { AskFirewall } from "../firewall/read-firewalld.ts";
@@ -22,7 +23,7 @@ import { readClusterConfig } from "../host/cluster-texts.ts";
 import type { Paths } from "../paths.ts";
 import { readRecord } from "./change-record.ts";
 import { type Entrance, listOpened } from "./client-ports.ts";
-import { listClientPorts, mayRunHere } from "./look-at-servers.ts";
+import { listClientPorts, mayRunHere, readServer } from "./look-at-servers.ts";
 import { listAddresses, listServers } from "./read-pair.ts";
 import type { AddressRecipe } from "./recipe.ts";
 
@@ -60,11 +61,21 @@ export async function readSiteAccess(paths: Paths): Promise<Entrance & { access:
   return { ...entrance, access: describeAccess(entrance.firewall, needs, entrance.places) };
 }
 
-/** The doctor's part: who reaches the servers, and the ports that were opened beside a limit. */
+/** The doctor's part: who reaches the servers, and the ports and pages that are too open. */
 export async function examineAccess(paths: Paths) {
   const { access, ...entrance } = await readSiteAccess(paths);
   const opened = listOpened(readRecord(paths), access.needs);
-  return { access, findings: checkOpenedPorts(hostname(), entrance, opened).map(toReported) };
+  const pages = await Promise.all(
+    listServers(findInForce(paths.lib)?.cib ?? null).map((server) =>
+      checkOpenStatusPage(
+        server.id,
+        server.parameters["statusurl"] ?? "",
+        async () => (await readServer(server, paths)).named,
+      ),
+    ),
+  );
+  const findings = [...checkOpenedPorts(hostname(), entrance, opened), ...pages.flat()];
+  return { access, findings: findings.map(toReported) };
 }
 
 /**

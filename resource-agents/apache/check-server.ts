@@ -128,8 +128,7 @@ export type StatusServer = Pick<Server, "settings" | "config">;
 
 /** Advice for a configuration that has no status page. */
 export const STATUS_PAGE_ADVICE =
-  'expected mod_status and "<Location /server-status> SetHandler server-status Require local ' +
-  '</Location>"';
+  "expected mod_status and the page of /usr/share/doc/lb-cluster/examples/httpd/serverstatus.conf";
 
 /**
  * The status page: where `statusurl` says, else where the configuration has it, else where the
@@ -184,7 +183,7 @@ function isLoopback(host: string | null): boolean {
 /** Advice for an unexpected HTTP status of the status page; empty when there is none. */
 function adviseOnStatus(status: number): string {
   if (status === 404) return `; ${STATUS_PAGE_ADVICE}`;
-  if (status === 401 || status === 403) return '; expected "Require local" for it';
+  if (status === 401 || status === 403) return "; expected it to allow 127.0.0.1, with ?auto";
   if (status < 502 || status > 504) return "";
   return '; expected "ProxyPass !" in <Location /server-status>';
 }

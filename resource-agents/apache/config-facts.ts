@@ -354,10 +354,12 @@ export function findServed(
     const isOn = (name: string): boolean =>
       sites.some((site) => /^on$/i.test(lastValue(site.all, name)));
     const isSecure = isOn("sslengine") || (isTls && own.length === 0);
+    const isForStatus = host === "127.0.0.1" && hosts.some((one) => isStatusHost(one, port));
+    const hasNoPages = isForStatus || isOn("remoteipproxyprotocol");
     return {
       host: host ?? (isIpv4Only === true ? "0.0.0.0" : "*"),
       port,
-      speaks: isOn("remoteipproxyprotocol") ? "tcp" : isSecure ? "https" : "http",
+      speaks: hasNoPages ? "tcp" : isSecure ? "https" : "http",
       pages: listPages(sites),
     };
   });
@@ -388,6 +390,13 @@ function isAtPort([first]: readonly Directive[], port: number): boolean {
     const given = /:(\d+)$/.exec(place)?.[1];
     return !/^(?:127\.|\[::1\])/.test(place) && (given === undefined || Number(given) === port);
   });
+}
+
+/** The listener of the status page refuses all other paths, and logs an error for each request. */
+function isStatusHost(directives: readonly Directive[], port: number): boolean {
+  return findStatusPages(directives).some(
+    ({ vhost }) => vhost?.address === `127.0.0.1:${port}` && vhost.serverName === "localhost",
+  );
 }
 
 function listPages(

@@ -438,7 +438,9 @@ function checkStatusPage(server: Server, { facts, modules }: RunConfig): Obstacl
   const place = findStatusPlace(server);
   const isStatus = place.url.pathname.endsWith("/server-status");
   const hasPage = facts.statusPages.length > 0 && modules.has("status_module");
-  if (hasPage || (server.settings.statusUrl !== null && !isStatus)) return [];
+  const { statusUrl, testRegex } = server.settings;
+  const isNeeded = statusUrl === null ? testRegex !== null : isStatus;
+  if (hasPage || !isNeeded) return [];
   const problem = `status page ${place.url.pathname}: not in the configuration`;
   return [warns(`${problem}, ${STATUS_PAGE_ADVICE}`)];
 }

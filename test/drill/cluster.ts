@@ -106,7 +106,7 @@ export async function buildByInit(building: Building): Promise<void> {
     ...orderedCommands(server),
   ];
   for (const each of form === "ordered" ? reshaping : []) {
-    const paged = each.replace("localhost/server-status", "127.0.0.1:8009/server-status");
+    const paged = each.replace("localhost/server-status", "127.0.0.1:8009/server-status?auto");
     await mustShow(first, placed(paged, place), { printer, timeoutMs });
   }
   await addGroup(building);

@@ -180,11 +180,11 @@ suite("configurations of a real httpd", function () {
   });
 
   for (const [what, lines, reason] of [
-    ["missing", "", /answered 404, expected status 200; expected mod_status and "<Location/],
+    ["missing", "", /answered 404, expected status 200; expected mod_status and the page of/],
     [
       "forbidden",
       "<Location /server-status>\nRequire all denied\n</Location>",
-      /answered 403.*expected "Require local" for it/,
+      /answered 403.*expected it to allow 127.0.0.1/,
     ],
     [
       "proxied",

@@ -167,9 +167,12 @@ suite("readiness and drift of a real httpd", function () {
     writeFileSync(join(web.folder, "conf.d", "status.conf"), `Listen 127.0.0.1:${PORT}\n`);
     const warning =
       "warns status page /server-status: not in the configuration, expected mod_status and " +
-      '"<Location /server-status> SetHandler server-status Require local </Location>"';
+      "the page of /usr/share/doc/lb-cluster/examples/httpd/serverstatus.conf";
     assert.deepEqual(await problems(), [warning]);
-    assert.deepEqual(await problems({ parameters: { configfile: web.configFile } }), [warning]);
+    const plain = { configfile: web.configFile };
+    assert.deepEqual(await problems({ parameters: { ...plain, testregex: "Apache" } }), [warning]);
+    // Without either parameter, the monitor asks for no page.
+    assert.deepEqual(await problems({ parameters: plain }), []);
     // A page of one's own is as good.
     const statusurl = `http://127.0.0.1:${PORT}/health.txt`;
     assert.deepEqual(await problems({ parameters: { ...web.parameters, statusurl } }), []);

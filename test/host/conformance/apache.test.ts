@@ -337,7 +337,7 @@ suite("apache with a real httpd", function () {
     const parameters = {
       ...web.parameters,
       statusurl,
-      deep_checks: "/frontend/about /server-status",
+      deep_checks: "/frontend/about /server-status?auto",
     };
     await succeeds("start", { parameters });
     await succeeds("monitor", { parameters });

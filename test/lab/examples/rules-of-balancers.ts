@@ -80,7 +80,7 @@ export async function checkStatusPage(site: Site, host: Host, port: number): Pro
 function pageOf(host: Host): string {
   const names = new Set(host.processes().map(({ name }) => name));
   if (names.has("nginx")) return "/nginx_status";
-  return names.has("haproxy") ? "/stats" : "/server-status?auto";
+  return names.has("haproxy") ? "/alive" : "/server-status?auto";
 }
 
 /** Clients ask all the time, the server is reloaded twice, and each answer is 200. */

@@ -209,9 +209,9 @@ suite("example: web-engagement", function () {
       unhealthy: { healthStatus: 503 },
     });
 
-    test("the balancer-manager shows the members to this host", async () => {
+    test("no balancer-manager shows the members to local users", async () => {
       const page = await must(site.debian, "curl -sS http://127.0.0.1/balancer-manager");
-      for (const { address, port } of MEMBERS) assert.ok(page.includes(`${address}:${port}`));
+      for (const { address, port } of MEMBERS) assert.ok(!page.includes(`${address}:${port}`));
     });
   });
 
