@@ -58,6 +58,7 @@ export const REVISION = object({
   brought: optional(TEXT),
   isFromFolder: optional(TRUE),
   carried: optional(TEXTS),
+  editedAtMs: optional(NUMBER),
   commit: optional(object({ id: TEXT, subject: TEXT, hasUncommittedChanges: FLAG })),
   isAlone: optional(TRUE),
 });

@@ -64,7 +64,7 @@ export async function* listStepsBack(history: SiteHistory): AsyncGenerator<StepB
       ...diffConfigurations([later.files, files], added, placeOf),
       ...toViewChanges(reversed, placeOf),
     ];
-    yield { changes, carried, ...(undone && { endedAtMs: undone.atWallMs }) };
+    yield { changes, carried, ...(undone && { endedAtMs: undone.editedAtMs ?? undone.atWallMs }) };
     later = { revision: one, files };
   }
 }

@@ -76,6 +76,16 @@ suite("a command that takes an access rule back", () => {
     assert.equal(await rollBack(), `ip2 ${PAY}`);
   });
 
+  test("stops for an upload that came between the edit and its deployment", async () => {
+    pair.included = [];
+    await put("ip1", { "conf/main.conf": render(LOGIN) });
+    await put("ip1", { [PAY]: "1" });
+    await put("ip1", {});
+    await pair.deploy("ip1");
+    await deploy(`${LOGIN} gzip on;`);
+    assert.equal(await rollBack({ revision: 2 }), `ip1 ${PAY}`);
+  });
+
   test("stops for an old folder that was moved behind the rule", async () => {
     await put("ip1", { "home/reports/a": "1" });
     await deploy(LOGIN);

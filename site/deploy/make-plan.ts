@@ -56,6 +56,7 @@ import { listObjections, nameWays, tryAhead } from "./look-ahead.ts";
 import { findNewRoots, findSharedRoots } from "./new-roots.ts";
 import { planProbeCommand } from "./probe-command.ts";
 import { chooseBackends, planProbes, probeFormer, runTrials } from "./probes.ts";
+import { describeOrigin } from "./revision-origin.ts";
 import { showChanges, showPlan } from "./show-plan.ts";
 import {
   type AgreedLayout,
@@ -115,7 +116,7 @@ export async function makePlan(given: Host, request: DeployRequest) {
     {
       ...{ ...found, request, changes, edited, undefinedNames, patch, brought },
       ...{ configCount: configured.length, isCatchingUp: isCatchingUp(request, found) },
-      ...{ joining: listJoining(found), carried: listCarried(found) },
+      ...describeOrigin(found),
     },
     { node, id: randomUUID(), atWallMs: Date.now() },
   );
@@ -200,23 +201,6 @@ function describeHandedIn({ pair, site }: Found): NonNullable<Plan["handedIn"]> 
     added: site.files.flatMap(({ path, isSingle }) => (isSingle && !present.has(path) ? path : [])),
     edited: site.edits.flatMap(({ lost }) => lost.map(({ path }) => path)),
   };
-}
-
-/** The edits of the leader that go along with a folder, such as a new password. */
-function listCarried({ folder, pair, site, current }: Found): readonly string[] {
-  if (folder === null || current === undefined) return [];
-  const [present, next] = [byPath(pair.here.files), byPath(site.files)];
-  const handed = new Set([...folder.handed.map(({ path }) => path), ...folder.dropped]);
-  return site.changes
-    .map(({ path }) => path)
-    .filter((path) => !handed.has(path) && isSameEntry(present.get(path), next.get(path)));
-}
-
-/** Before the first revision, the leader's files are the site. */
-function listJoining({ lists, current, here, there }: Found): readonly string[] {
-  return [there, here]
-    .filter((one, at) => lists[at]?.inForce === 0 && (current || one.files !== here.files))
-    .map(({ node }) => node);
 }
 
 function isCatchingUp({ isAlone }: DeployRequest, { current, pair, site }: Found): boolean {

@@ -27,6 +27,7 @@ interface Numbering
   /** The hosts with edits, each with the digest of its files. */
   readonly edited: readonly (SitePlan["edits"][number] & Pick<Revision, "files">)[];
   readonly carried: readonly string[];
+  readonly editedAtMs: number | undefined;
   /** The hosts that have never had the site. */
   readonly joining: readonly string[];
   /** The digest of the changes of the content, or "". Absent: the revision has the content. */
@@ -81,6 +82,7 @@ export function listRevisions(
       (configCount === 0 ? { content: patch } : { content: "", pages: patch })),
     ...(given.brought && { brought: given.brought }),
     ...(request.from !== undefined && { isFromFolder: true }),
+    ...(given.editedAtMs !== undefined && { editedAtMs: given.editedAtMs }),
     ...(given.carried.length > 0 && { carried: given.carried.slice(0, NAMED_MAX) }),
     ...(given.folder?.commit && { commit: given.folder.commit }),
     ...(request.isAlone && { isAlone: true }),

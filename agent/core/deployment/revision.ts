@@ -100,6 +100,8 @@ export interface Revision {
   readonly isFromFolder?: true;
   /** The first of its changes that were edits on the host, and not the folder's. */
   readonly carried?: readonly string[];
+  /** When the first of its edits was written on the leader. Absent: it has none. */
+  readonly editedAtMs?: number;
   /** Present if that folder was in a work tree of Git. */
   readonly commit?: Commit;
   /** It was deployed while the other host was offline. */

@@ -301,7 +301,7 @@ async function take(
     case "list": {
       const revisions = news.list.revisions.map(
         ({ files, id: _id, undefinedNames, content, pages, brought, configCount, ...rest }) => {
-          const { carried, ...shown } = rest;
+          const { carried, editedAtMs, ...shown } = rest;
           return shown;
         },
       );
