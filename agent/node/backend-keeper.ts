@@ -48,7 +48,7 @@ import {
 import { withinMs } from "../shell/clock.ts";
 import { type ActionPorts, queryContext } from "../shell/executor/index.ts";
 import { BackendHealth } from "./backend-health.ts";
-import { addTraffic } from "./backend-traffic.ts";
+import { addAddresses, addTraffic } from "./backend-traffic.ts";
 import { listBrought } from "./brought-files.ts";
 import { checkBackend } from "./check-backend.ts";
 
@@ -186,7 +186,7 @@ export class BackendKeeper {
     const listed = (await agent.listBackends?.(context, depth !== "known")) ?? null;
     if (depth === "tried") await withinMs(health.tryDue(listed, "list"), TRY_MAX_MS);
     const groups = health.describe(listed, depth === "tried" ? 1 : FAILURES_LEAST);
-    return { listed, groups, isRunning };
+    return { listed, isRunning, groups: depth === "known" ? groups : await addAddresses(groups) };
   }
 
   listNotes(resource: string): readonly ResourceNote[] {
@@ -286,13 +286,14 @@ export class BackendKeeper {
       const state = this.#ports.state();
       const skipped = state === undefined ? null : listUntriedBackends(state, Date.now());
       for (const server of servers) {
-        const { health, isRunning } = await this.#findHealth(server);
-        if (!isRunning) continue;
-        const listed = (await server.agent.listBackends?.(server.context)) ?? null;
-        if (skipped !== null) await health.tryDue(listed, "routine", skipped);
+        const { agent, context } = server;
+        if (!(await agent.describeLoaded?.(context))) continue;
+        const listed = (await agent.listBackends?.(context)) ?? null;
         // The results of this host's own connections are out of date once it makes none.
-        const judge = skipped === null ? new BackendHealth(null) : health;
-        const down = listDownBackends(judge.describe(listed, 1));
+        const health =
+          skipped === null ? new BackendHealth(null) : (await this.#findHealth(server)).health;
+        if (skipped !== null) await health.tryDue(listed, "routine", skipped);
+        const down = listDownBackends(health.describe(listed, 1));
         found.set(server.resource, down);
         // One round may be a restart, or a whole group whose backends fail one after the other.
         const before = new Set(this.#lastDown.get(server.resource));

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { suite, teardown, test } from "mocha";
 import { asObject, type ListedGroups } from "../../base/index.ts";
 import type { ReportedBackend } from "../core/model/index.ts";
-import { addTraffic } from "./backend-traffic.ts";
+import { addAddresses, addTraffic } from "./backend-traffic.ts";
 
 /** Has one idle connection: it has sent a request, and has read the answer. */
 const WORKER = `
@@ -44,7 +44,11 @@ suite("what still reaches a backend", function () {
       const usual = { name: "shop/a", host: name, port, address: "", open: 0 };
       const members = [{ ...usual, mode: "maint", control: "orders", ...facts } as const];
       const groups = [{ name: "shop", paths: [], members }];
-      const [group] = await addTraffic(groups, { groups, ...more }, new Set(["shop/a"]));
+      const [group] = await addTraffic(
+        await addAddresses(groups),
+        { groups, ...more },
+        new Set(["shop/a"]),
+      );
       return group?.members[0] ?? assert.fail("it is not listed");
     };
   }

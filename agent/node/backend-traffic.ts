@@ -4,7 +4,7 @@
  */
 import { isIP } from "node:net";
 import { groupBy, type ListedGroups } from "../../base/index.ts";
-import { lookUpHosts } from "../../linux/host-checks/index.ts";
+import { lookUpHosts, plainAddress } from "../../linux/host-checks/index.ts";
 import { listTcpSockets, listUnixSockets, type OpenSocket } from "../../linux/open-sockets.ts";
 import type { ReportedBackend, ServerBackends } from "../core/model/index.ts";
 
@@ -17,9 +17,23 @@ const NAMED_MAX = 8;
 type Groups = ServerBackends["groups"];
 type Addresses = (one: { readonly host: string; readonly ip?: string }) => readonly string[];
 
+/** The groups with the addresses of the backends that have names, so that either finds them. */
+export async function addAddresses(groups: Groups): Promise<Groups> {
+  const isNamed = ({ host, ip }: ReportedBackend) =>
+    ip === undefined && isIP(host) === 0 && !host.startsWith("/");
+  const hosts = groups.flatMap(({ members }) => members.filter(isNamed).map(({ host }) => host));
+  const found = await lookUpHosts(hosts, LOOKUP_MAX_MS);
+  return groups.map((group) => ({
+    ...group,
+    members: group.members.map((one) =>
+      isNamed(one) ? { ...one, ips: found.get(one.host) ?? [] } : one,
+    ),
+  }));
+}
+
 /**
- * The groups with the kernel's count of open connections, and with the routes to backends that are
- * out. `names`: only these backends are wanted, each with its routes. Throws if `ss` fails.
+ * Adds to the result of `addAddresses` the kernel's count of open connections, and the routes to
+ * backends that are out. `names`: only these, each with its routes. Throws if `ss` fails.
  */
 export async function addTraffic(
   groups: Groups,
@@ -28,11 +42,10 @@ export async function addTraffic(
 ): Promise<Groups> {
   const all = groups.flatMap(({ members }) => members);
   const wanted = all.filter(({ name }) => names?.has(name) ?? true);
-  const hosts = [...wanted, ...(listed?.routes ?? []), ...all].flatMap((one) =>
-    "ip" in one ? [] : one.host,
-  );
-  const found = await lookUpHosts(hosts, LOOKUP_MAX_MS);
-  const ipsOf: Addresses = ({ host, ip }) => (ip === undefined ? (found.get(host) ?? []) : [ip]);
+  const found = await lookUpHosts(listed?.routes?.map(({ host }) => host) ?? [], LOOKUP_MAX_MS);
+  const ofNames = new Map(all.flatMap(({ host, ips }) => (ips ? [[host, ips]] : [])));
+  const ipsOf: Addresses = ({ host, ip }) =>
+    ip === undefined ? (ofNames.get(host) ?? found.get(host) ?? [plainAddress(host)]) : [ip];
   const routesOf = openRoutes(listed, ipsOf);
   const byHost = groupBy(await listSockets(wanted, ipsOf), ({ host }) => host);
   const known = new Set(all.flatMap(ipsOf));

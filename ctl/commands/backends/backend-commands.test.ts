@@ -145,6 +145,24 @@ suite("lbctl backend", () => {
     ],
     ["does not drain for nginx", "drain app1:80 --wait", nginx, /cannot drain/],
     ["does not count a weight of 0", "disable app2", app1({ weight: 0 }), /no working backend/],
+    [
+      "takes an IP address for all names that have it",
+      "drain 10.0.0.1",
+      {
+        members: {
+          "shop/app1:80": { ips: ["10.0.0.1", "::1"] },
+          "api/app3:81": { ip: "10.0.0.1" },
+        },
+      },
+      ["shop/app1:80", "api/app3:81"],
+    ],
+    ["takes it with a port", "drain [::1]:80", app1({ ips: ["::1"] }), ["shop/app1:80"]],
+    [
+      "does not take one address for a name that has several",
+      "drain 10.0.0.1",
+      app1({ ips: ["10.0.0.1", "10.0.0.2"] }),
+      /does not exist/,
+    ],
     ["counts a backup", "disable app2", app1({ isBackup: true }), ["shop/app2:80"]],
     [
       "does not count one that tracks the chosen one",

@@ -34,11 +34,15 @@ export function chooseBackends(
     const exact = all.filter(({ name }) => name === word);
     const place = word.toLowerCase().replace(/^\w+:\/\/|\/$/g, "");
     const fitting = all.filter(
-      (one) => one.name === `${one.group}/${word}` || [one.host, one.address].includes(place),
+      (one) =>
+        one.name === `${one.group}/${word}` ||
+        [one.host, one.address].includes(place) ||
+        hasIp(one, place),
     );
     const found = exact.length > 0 ? exact : fitting;
     if (found.length === 0) return chooseRemoved(groups, word, mode);
-    if (exact.length === 0 && new Set(found.map(({ host }) => host)).size > 1) {
+    const hosts = new Set(found.map((one) => (hasIp(one, place) ? place : one.host)));
+    if (exact.length === 0 && hosts.size > 1) {
       const names = found
         .slice(0, NAMED_MAX)
         .map(({ name }) => name)
@@ -50,9 +54,25 @@ export function chooseBackends(
     const meant = members.length > 0 ? members : found;
     const inTheWay = mode === null ? undefined : meant.find((one) => !canBecome(one, mode));
     if (inTheWay !== undefined) throw refused(explainFixed(inTheWay));
-    return meant.map((one) => ({ ...one, isByHost: exact.length === 0 && one.host === place }));
+    return meant.map((one) => ({
+      ...one,
+      isByHost: exact.length === 0 && (one.host === place || listIps(one).includes(place)),
+    }));
   });
   return [...new Map(chosen.map((one) => [`${one.server.resource} ${one.name}`, one])).values()];
+}
+
+/** True if `place` is the IP address of this backend, with or without its port. */
+function hasIp(one: ReportedBackend, place: string): boolean {
+  return listIps(one).some((ip) =>
+    [ip, `${ip.includes(":") ? `[${ip}]` : ip}:${one.port}`].includes(place),
+  );
+}
+
+/** A name with several addresses of one family stands for several hosts, so none of them for it. */
+function listIps({ host, ip = host, ips = [ip] }: ReportedBackend): readonly string[] {
+  const families = new Set(ips.map((one) => one.includes(":")));
+  return families.size === ips.length ? ips : [];
 }
 
 /** The order for a backend outlives its line, and would hold again if the line came back. */

@@ -98,6 +98,10 @@ for (const server of ["apache", "haproxy", "nginx"] as const) {
         await must(site.first, `mkdir -p /etc/nginx/conf.d; cat >${UPSTREAM_FILE}`, UPSTREAM);
         await must(site.first, `sed -i '/^http {/a include ${UPSTREAM_FILE};' ${site.main}`);
       }
+      // The lab's two children would both be busy with long requests from before a reload.
+      const limits =
+        "s/^ServerLimit .*/ServerLimit 16/; " + "s/^MaxRequestWorkers .*/MaxRequestWorkers 400/";
+      await must(site.first, `sed -i '${limits}' ${site.main}`);
       await must(site.first, `sed -i 's,path_beg /t1/,& /shop/,' ${site.main}`);
       await must(site.first, `cat >${site.tenantFile("shop")}; ${DEPLOY}`, TENANTS[server]);
       if (server === "apache") {

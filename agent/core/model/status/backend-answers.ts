@@ -30,6 +30,8 @@ const BACKEND = object({
   weight: optional(NUMBER),
   isBackup: optional(FLAG),
   ip: optional(TEXT),
+  // The addresses of `host` by this node's name service, if it is a name and has no `ip`.
+  ips: optional(list(TEXT)),
   tracks: optional(TEXT),
   place: optional(TEXT),
   obstacle: optional(TEXT),
