@@ -175,6 +175,7 @@ systemd                           systemd-nspawn      systemd-container      -
 test,systemd                      ansible-playbook    ansible-core           -
 guest,vagrant                     mke2fs              e2fsprogs              -
 test,guest,vagrant,provision      ssh                 openssh-client         openssh-clients
+test                              git                 git                    git-core
 test                              rsync               rsync                  rsync
 test                              getfacl             acl                    acl
 test                              visudo              sudo                   sudo

@@ -46,7 +46,8 @@ export function quickParts(words, work) {
   // All at once: the tests of commands and of the shell wait for timers half of their time.
   const uses = { cores: 0.3 };
   const tests = Object.entries({
-    shell: ["{agent/shell,site}/**/*.test.ts"],
+    shell: ["agent/shell/**/*.test.ts"],
+    site: ["site/**/*.test.ts"],
     agent: ["{agent,base,migrations,proto,xml}/**/*.test.ts", ...ignoring("agent/shell/**")],
     commands: ["ctl/commands/**/*.test.ts"],
     ctl: ["{cockpit,ctl,linux,resource-agents}/**/*.test.ts", ...ignoring("ctl/commands/**")],

@@ -24,6 +24,12 @@ export class EditJudge {
     this.#recent.clear();
   }
 
+  /** An interrupted deployment may have been completed, with what both hosts now have. */
+  noteInterrupted({ ip1, ip2 }: Effect["after"]): void {
+    for (const [path, { text }] of Object.entries(ip1))
+      if (ip2[path]?.text === text) this.#recent.delete(`${path}\0${text}`);
+  }
+
   /** A rollback is asked to take deployed versions back, and no others. */
   judge({ before, after }: Effect, isRollback: boolean): readonly Violation[] {
     const guarded = isRollback ? this.#recent : this.#written;

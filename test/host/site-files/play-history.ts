@@ -372,6 +372,7 @@ class Player {
     const after = await pair.callBoth("snapshot");
     if (WOULD_OPEN.test(printed.output)) this.checked.push("a command would open a file");
     const editor = title.includes("resource deploy") ? around.host : null;
+    if (editor !== null && isDisturbed) this.#edits.noteInterrupted(after);
     this.violations.push(...this.#strangers.judge(after, printed.output, editor));
     return { ...printed, before, after, written, isDisturbed };
   }
