@@ -188,8 +188,9 @@ suite("the backends of a real httpd", function () {
       await reload();
       const digest = createHash("sha1").update("key").digest("hex");
       writeFileSync(join(folder, `run/lb-cluster-key-${digest}`), "");
-      await get("/lb-cluster-backends", { "x-lb-cluster-key": "key" });
-      assert.match(await get("/lb-cluster-backends"), /nonce/);
+      // A worker from before the reload may answer, and a page is stored only after it was sent.
+      do await get("/lb-cluster-backends", { "x-lb-cluster-key": "key" });
+      while (!/nonce/.test(await get("/lb-cluster-backends")));
       for (const mode of ["maint", "ready"] as const) {
         await order(nameOf(a), mode);
         assert.doesNotMatch(await get("/lb-cluster-backends"), /nonce/);
