@@ -1,6 +1,6 @@
 /** The table of `lbctl resource files`. */
 import { renderBytes } from "../../agent/core/model/index.ts";
-import { visibleLine } from "../../base/index.ts";
+import { groupBy, visibleLine } from "../../base/index.ts";
 import type { ListedItem, ListedSite } from "../local-agents/list-site.ts";
 import { counted } from "./listing-parts.ts";
 
@@ -22,9 +22,12 @@ const COMPARED: Readonly<Record<ListedItem["compared"], string>> = {
   no: "no",
 };
 
+/** Most system files of one folder and ending that get a row each. */
+const SYSTEM_ROWS_MAX = 2;
+
 export function renderInventory({ resource, isRefused, items }: ListedSite, node: string): string {
   const titles = ["KIND", "COPIED", "COMPARED", "PATH"];
-  const rows = [titles, ...withoutCovered(items).map(toRow)];
+  const rows = [titles, ...toRows(withoutCovered(items))];
   const widths = titles
     .slice(0, -1)
     .map((_title, at) => rows.reduce((most, row) => Math.max(most, row[at]?.length ?? 0), 0));
@@ -45,6 +48,20 @@ function withoutCovered(items: readonly ListedItem[]): readonly ListedItem[] {
   return items.filter(({ path, form, isMissing, kind, notCopied, compared }) => {
     const tree = form === "tree" || isMissing ? undefined : findTree(path);
     return tree?.kind !== kind || tree.notCopied !== notCopied || tree.compared !== compared;
+  });
+}
+
+/** System files that are treated in the same way, such as the modules of httpd, share a row. */
+function toRows(items: readonly ListedItem[]): readonly (readonly string[])[] {
+  const patternOf = ({ path }: ListedItem): string => path.replace(/[^/]*?(\.\w+)?$/, "*$1");
+  const alike = groupBy(items, (one) => {
+    const isOfSystem = one.notCopied === "host" && one.form === "file" && !one.isMissing;
+    return isOfSystem ? `${one.kind} ${one.compared} ${patternOf(one)}` : one;
+  });
+  return [...alike.values()].flatMap((same) => {
+    const [first] = same;
+    if (first === undefined || same.length <= SYSTEM_ROWS_MAX) return same.map(toRow);
+    return [toRow({ ...first, path: `${patternOf(first)} (${same.length} files in use)` })];
   });
 }
 
