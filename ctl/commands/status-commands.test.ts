@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test } from "mocha";
-import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
+import { EXAMPLE_STATUS, exampleStatus } from "../../test/support/ctl/example-status.ts";
 import { runWithAgent } from "../../test/support/ctl/run-with-agent.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed, unreachable } from "../ctl-error.ts";
@@ -24,6 +24,21 @@ async function unblock(isOnline: boolean) {
   });
   return { ...printed, done };
 }
+
+suite("lbctl status --brief", () => {
+  test("is one line while all is well, and keeps the warnings", async () => {
+    assert.match((await runWithAgent("status --brief", {})).out, /^Serving on p1\.$/);
+    const getStatus = async () => exampleStatus({ isMaintenance: true });
+    const brief = await runWithAgent("status --brief", { getStatus });
+    const whole = await runWithAgent("status", { getStatus });
+    assert.match(brief.out, /^.*\n\nWARNINGS:\n/);
+    assert.equal(brief.out.split("WARNINGS:")[1], whole.out.split("WARNINGS:")[1]);
+  });
+
+  test("is refused with --full", async () => {
+    assert.equal((await runWithAgent("status --brief --full", {})).exitCode, 2);
+  });
+});
 
 suite("lbctl status without an agent", () => {
   test("names what keeps the agent from starting", async () => {

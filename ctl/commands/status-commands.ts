@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { parseDuration } from "../../agent/core/configuration/index.ts";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
 import { visibleLine } from "../../base/index.ts";
-import { CtlError, EXIT, isUnreachable, NoAccessError } from "../ctl-error.ts";
+import { CtlError, EXIT, isUnreachable, NoAccessError, refused } from "../ctl-error.ts";
 import {
   hasCluster,
   parseConfigText,
@@ -19,6 +19,7 @@ import { backendsSection } from "../render/render-backends.ts";
 import { renderQuorum, renderQuorumConfig } from "../render/status/render-quorum.ts";
 import {
   type DaemonState,
+  renderBrief,
   renderStatus,
   renderStatusCluster,
   renderStatusNodes,
@@ -48,6 +49,7 @@ const WAIT_MAX_S = "3600";
 const FOLLOW = ["--follow", "show the status again whenever something changes"] as const;
 const WHOLE = [
   ["--full", "also show hosts, backends, links, counters, reasons and timing"],
+  ["--brief", "show only the first lines, and what is wrong"],
   ["--hide-inactive", "hide inactive resources"],
   FOLLOW,
   FORMAT,
@@ -106,6 +108,8 @@ async function showEach<Facts>(
 
 async function showStatus(call: Call): Promise<void> {
   const isFull = call.has("full");
+  const isBrief = call.has("brief");
+  if (isFull && isBrief) throw refused("--brief and --full: expected only one of them");
   const hidesInactive = call.has("hideInactive");
   const daemon: DaemonState = { isActive: true, isEnabled: existsSync(UNIT_LINK) };
   // Only JSON has it, and loading the data of locales takes a seventh of the command's time.
@@ -124,7 +128,7 @@ async function showStatus(call: Call): Promise<void> {
     const hasBackends = isFull && !call.has("follow") && !call.isJson();
     const backends = hasBackends ? await describeBackends(call) : [];
     const options = { isFull, daemon, hidesInactive, backends, isPcs: PROGRAM === "pcs" };
-    return showEach(call, present, (all) => renderStatus(all, options));
+    return showEach(call, present, isBrief ? renderBrief : (all) => renderStatus(all, options));
   };
   await show().catch(async (error: unknown) => {
     if (!isUnreachable(error) || error instanceof NoAccessError) throw error;

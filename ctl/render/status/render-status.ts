@@ -72,13 +72,27 @@ export function renderStatus(
     ...(isFull ? fullSections(status) : []),
     ["Daemon Status:", `  lb-agent: ${renderDaemon(daemon)}`],
   ]);
-  const warnings = listWarnings(status, isPcs ? "pcs" : "lbctl");
   const verdict = renderVerdict(status).map((line) => ({ ...line, isSummary: true }));
   const page = sections.split("\n").map((text) => ({ text }));
   return [
     ...(isPcs ? [...page, { text: "" }, ...verdict] : [...verdict, { text: "" }, ...page]),
-    ...(warnings.length === 0 ? [] : [{ text: "" }, { text: "WARNINGS:" }, ...warnings]),
+    ...warningsSection(status, isPcs ? "pcs" : "lbctl"),
   ];
+}
+
+/** `--brief`: the verdict, the failed actions and the warnings. */
+export function renderBrief(status: ClusterStatus): readonly ShownLine[] {
+  const failed = [...failedActions(status, false), ...adviseCleanup(status)];
+  return [
+    ...renderVerdict(status),
+    ...(failed.length === 0 ? [] : ["", ...failed].map((text) => ({ text }))),
+    ...warningsSection(status, "lbctl"),
+  ];
+}
+
+function warningsSection(status: ClusterStatus, program: string): readonly ShownLine[] {
+  const warnings = listWarnings(status, program);
+  return warnings.length === 0 ? [] : [{ text: "" }, { text: "WARNINGS:" }, ...warnings];
 }
 
 function adviseCleanup({ failures }: ClusterStatus): readonly string[] {
