@@ -90,6 +90,26 @@ suite("--plan", () => {
     ["resource meta web resource-stickiness=5 --plan", "changes nothing that runs"],
     ["cluster stop --plan", "moves server from ip1 to ip2"],
   ] as const;
+  for (const [title, id, nodes, count] of [
+    ["a single server", "server", ["ip1"], 1],
+    ["a server on both hosts", "server", ["ip1", "ip2"], 0],
+    ["what clients do not use", "gateway", ["ip1"], 0],
+  ] as const) {
+    test(`the restart of ${title} has ${count} dangers`, async () => {
+      const [address, server] = EXAMPLE_STATUS.resources;
+      assert.ok(address !== undefined && server !== undefined);
+      const resources = [
+        { ...address, id: "address", nodes: ["ip1"] },
+        { ...server, id: "server", nodes },
+        { ...server, id: "gateway", agent: "ocf:pacemaker:ping", nodes },
+      ];
+      const agent = new FakeAgent();
+      agent.statuses = [{ ...WITH_BOTH, resources }];
+      const { out } = await agent.run(`resource restart ${id} --plan --output-format json`);
+      assert.equal(JSON.parse(out).dangers.length, count);
+    });
+  }
+
   test("a command that is carried out says that it has no JSON", async () => {
     const line = "resource meta web resource-stickiness=5 --output-format";
     const { err } = await new FakeAgent().run(`${line} json`);

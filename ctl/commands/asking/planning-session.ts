@@ -28,7 +28,7 @@ import { renderJson } from "../../shown-facts.ts";
 import type { PlannedEffects } from "../../what-if/index.ts";
 import { Call, type Options } from "../call.ts";
 import { confirmingAgent, fileAgent } from "../configuration/file-agent.ts";
-import { isInPlace, rollPlan } from "../resources/rolling-restart.ts";
+import { isInPlace, listTurns, rollPlan, warnOfGap } from "../resources/rolling-restart.ts";
 import { QUERY_LIMITS, type ReadDocument, readCibFile } from "./read-text-file.ts";
 
 /** The call of one command with these options: with `--plan` the first change ends it. */
@@ -74,14 +74,18 @@ function planningAgent(call: Call, agent: AgentClient): AgentClient {
       ]);
       checkCommand(present, command, status);
       const changed = supposeCommand(present, command, status.localNode);
+      const isRestart = command.kind === "restartResource";
       const rolls =
-        command.kind === "restartResource" && !(await isInPlace(call, status, command.resource));
+        isRestart &&
+        listTurns(status, command).length > 0 &&
+        !(await isInPlace(call, status, command.resource));
       const tell: PlanInQuestion["tell"] = (plan) => {
         const told = { ...plan, effects: tellCommand(plan.effects, command, present) };
         return rolls ? rollPlan(told, status, command) : told;
       };
       const intent = intentOfCommand(command, present.cib, status.localNode);
-      return showPlan(call, agent, { present, changed, intent, notes: [], tell });
+      const warn = (plan: PlannedEffects) => (isRestart && !rolls ? warnOfGap(plan, status) : []);
+      return showPlan(call, agent, { present, changed, intent, notes: [], tell, warn });
     },
   };
 }
@@ -139,12 +143,14 @@ interface PlanInQuestion {
   readonly compared?: Compared;
   /** Adjusts the effects with facts that only the command has. */
   readonly tell?: (plan: PlannedEffects) => PlannedEffects;
+  /** Dangers that only the command knows. */
+  readonly warn?: (plan: PlannedEffects) => readonly string[];
 }
 
 async function showPlan(
   call: Call,
   agent: AgentClient,
-  { present, changed, intent, notes, compared, tell = (effects) => effects }: PlanInQuestion,
+  { present, changed, intent, notes, compared, tell = (effects) => effects, warn }: PlanInQuestion,
 ): Promise<never> {
   const [{ planEffects }, { judgeImpact }, { renderPlan }] = await Promise.all([
     import("../../what-if/index.ts"),
@@ -152,7 +158,10 @@ async function showPlan(
     import("../../render/transition/render-transition.ts"),
   ]);
   const effects = tell(planEffects(present, changed));
-  const dangers = await listDangers(agent, judgeImpact(present, changed, intent));
+  const dangers = [
+    ...(warn?.(effects) ?? []),
+    ...(await listDangers(agent, judgeImpact(present, changed, intent))),
+  ];
   const text = renderPlan(effects);
   if (call.isJson()) {
     call.terminal.data(renderJson(hideSecrets({ notes, ...compared, ...effects, dangers, text })));

@@ -1,5 +1,6 @@
 /** The restart of a server on both nodes: the passive copy, a handover, the other copy. */
 
+import { describeAbsence } from "../../../agent/core/inspection/index.ts";
 import {
   type ClusterStatus,
   type ResourceStatus,
@@ -106,7 +107,6 @@ export function rollPlan(
   restart: Restart,
 ): PlannedEffects {
   const turns = listTurns(status, restart);
-  if (turns.length === 0) return plan;
   const addresses = listAddresses(status);
   const others = plan.effects.filter((one) => addresses.every(({ id }) => id !== one.resource));
   const effects = turns.flatMap((from) => {
@@ -128,6 +128,23 @@ export function rollPlan(
     return [...moves, ...others.filter((one) => (one.from ?? one.to) === from)];
   });
   return { ...plan, effects, usualTotalMs: null };
+}
+
+/** The warning for a restart without a handover, if it takes a server or address from clients. */
+export function warnOfGap({ effects }: PlannedEffects, status: ClusterStatus): readonly string[] {
+  const serving = listAddresses(status).flatMap(({ nodes }) => nodes);
+  const isNeeded = (one: ResourceStatus) => identifyServer(one) || isAddressName(one.agent);
+  const hit = effects.find(
+    ({ what, resource, from }) =>
+      what === "restart" &&
+      serving.includes(from ?? "") &&
+      resourcesOf(status, withoutNumber(resource ?? "")).some(isNeeded),
+  );
+  if (hit === undefined) return [];
+  const other = status.nodes.find(({ name }) => name !== hit.from);
+  const absence = other && describeAbsence(other);
+  const why = absence ? `, because ${other.name} is ${absence}` : "";
+  return [`clients are without service during the restart on ${hit.from}${why}`];
 }
 
 function listAddresses({ resources }: ClusterStatus): readonly ResourceStatus[] {
