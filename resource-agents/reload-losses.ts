@@ -2,6 +2,7 @@
 import type { RuntimeItem } from "../base/index.ts";
 import { isTouched } from "../linux/host-checks/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "./contract.ts";
+import type { RuntimeUse } from "./server-process/server-runtime.ts";
 
 /** One side effect of a reload. */
 export interface ReloadLoss {
@@ -32,16 +33,17 @@ export async function findReloadLosses(
     .filter((name) => name.startsWith("/") && !loaded.readAtStart.includes(name))
     .filter((name) => isTouched(loaded, name))
     .map((name): ReloadLoss => ({ kind: "edit", name, text: `would load the edited ${name}` }));
-  return [...edits, ...(await listAllRuntime(agent, context)).flatMap(lossOf)];
+  return [...edits, ...(await listAllRuntime(agent, context, "decision")).flatMap(lossOf)];
 }
 
 /** The compared items of a server, and those that are read only before a reload or a stop. */
 export async function listAllRuntime(
   { runtime }: ResourceAgent,
   context: ResourceAgentContext,
+  use: RuntimeUse,
 ): Promise<readonly RuntimeItem[]> {
   const compared = (await runtime?.list?.(context)) ?? [];
-  return [...compared, ...((await runtime?.listUncompared?.(context)) ?? [])];
+  return [...compared, ...((await runtime?.listUncompared?.(context, use)) ?? [])];
 }
 
 /** The runtime items that `keepRuntime` can restore. An edit of an item's file wins over them. */

@@ -2,7 +2,12 @@
 import { findBuiltInServer, messageOf } from "../../base/index.ts";
 import type { ResourceAgent } from "../../resource-agents/contract.ts";
 import { listAllRuntime } from "../../resource-agents/reload-losses.ts";
-import { type AgentState, listRuntimeChanges, restingResources } from "../core/agent/index.ts";
+import {
+  type AgentState,
+  findDrillObstacle,
+  listRuntimeChanges,
+  restingResources,
+} from "../core/agent/index.ts";
 import {
   type NodeQuery,
   type QueryAnswer,
@@ -36,7 +41,7 @@ const ANSWERERS: {
   runtime: async (ports) => {
     const servers = [];
     for (const { resource, agent, context } of await listServers(ports))
-      servers.push({ resource, items: await listAllRuntime(agent, context) });
+      servers.push({ resource, items: await listAllRuntime(agent, context, "warning") });
     return servers;
   },
   runtimeEntries: async (ports, { resource, item }) => {
@@ -45,6 +50,10 @@ const ANSWERERS: {
   },
   backends: async (ports, query) => ports.backends()?.list(query) ?? [],
   backendChecks: async (ports, query) => ports.backends()?.check(query) ?? [],
+  drillObstacle: async (ports, { scenario }) => {
+    const state = ports.state();
+    return state === undefined ? "" : findDrillObstacle(state, scenario);
+  },
 };
 
 /** Answers a query. Never rejects. */

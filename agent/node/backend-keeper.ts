@@ -276,7 +276,7 @@ export class BackendKeeper {
     return servers;
   }
 
-  /** One round. The active host connects, and the other one goes by its server's checks. */
+  /** One round. Each host connects, because a firewall or a route may differ between them. */
   async #tryBackends(servers: readonly Server[]): Promise<void> {
     this.#roundAtMs = Number.POSITIVE_INFINITY;
     const beganAtMs = performance.now();

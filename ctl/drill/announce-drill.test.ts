@@ -1,14 +1,19 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { findDrillObstacle, initialAgent } from "../../agent/core/agent/index.ts";
 import type { NameValues, Resource } from "../../agent/core/model/index.ts";
 import { ADDRESS_AGENT } from "../../base/index.ts";
 import { dummy, smallInput } from "../../test/quick/scheduler/small-input.ts";
+import { EXAMPLE_START } from "../../test/support/agent/example-start.ts";
 import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
 import { runWithAgent } from "../../test/support/ctl/run-with-agent.ts";
 import { runSteps, STEPS_MAX } from "../what-if/index.ts";
 
 const [RUNS, STOPPED] = [["start 0"], ["probe 7"]];
 const CLONED: Resource = { kind: "clone", id: "web-clone", meta: {}, child: dummy("web") };
+
+const READY = { node: "p2", state: "ready", reason: "", checkedAtWallMs: 1, findings: [] } as const;
+const ON_STANDBY = { ...EXAMPLE_STATUS, localNode: "p2", readiness: [READY] };
 
 /** The lines after the first, on the standby p2. */
 async function announced(scenario: string, meta: NameValues, server: Resource): Promise<string> {
@@ -22,16 +27,9 @@ async function announced(scenario: string, meta: NameValues, server: Resource): 
     },
   });
   const input = runSteps(begun, { stepsMax: STEPS_MAX }).end;
-  const ready = {
-    node: "p2",
-    state: "ready",
-    reason: "",
-    checkedAtWallMs: 1,
-    findings: [],
-  } as const;
   const line = `drill run ${scenario} --plan --url http://192.0.2.1/`;
   const { out, err } = await runWithAgent(line, {
-    getStatus: async () => ({ ...EXAMPLE_STATUS, localNode: "p2", readiness: [ready] }),
+    getStatus: async () => ON_STANDBY,
     apply: async () => ({ cibVersion: "", notes: [], savedOn: [], decisions: [], input }),
   });
   assert.equal(err, "");
@@ -39,6 +37,22 @@ async function announced(scenario: string, meta: NameValues, server: Resource): 
 }
 
 suite("what a drill announces", () => {
+  for (const option of ["--plan", "--yes"]) {
+    test(`${option}: a drill that the active node would refuse is refused beforehand`, async () => {
+      const state = initialAgent(EXAMPLE_START, 0, 0);
+      const { exitCode, err } = await runWithAgent(`drill run agent-killed ${option}`, {
+        getStatus: async () => ON_STANDBY,
+        query: async (node, query) => {
+          assert.ok(node === "p1" && query.kind === "drillObstacle");
+          return JSON.stringify(findDrillObstacle(state, query.scenario));
+        },
+        drill: () => assert.fail("the drill has begun"),
+      });
+      assert.equal(exitCode, 1);
+      assert.match(err, /nothing would start lb-agent on ip1 again/);
+    });
+  }
+
   const migrates = { "allow-migrate": "true" };
   const OUTAGE = /^Clients will be without service for at most .*\n.*a second interruption\.$/;
 

@@ -1,5 +1,6 @@
 /** The client of a drill. */
 
+import { networkInterfaces } from "node:os";
 import { renderSeconds } from "../../agent/core/journal/index.ts";
 import { fetchPage } from "../../linux/web-checks/page.ts";
 import { renderTime } from "../render/history/render-timeline.ts";
@@ -97,7 +98,8 @@ export function probeRepeatedly({ url, intervalMs, onCounted }: ProbeOptions): P
     const entry: (typeof asked)[number] = { answer: null };
     asked.push(entry);
     void askOnce(url).then((answer) => {
-      entry.answer = answer;
+      if (answer === null) asked.splice(asked.indexOf(entry), 1);
+      else entry.answer = answer;
       take();
     });
   };
@@ -115,13 +117,25 @@ export function probeRepeatedly({ url, intervalMs, onCounted }: ProbeOptions): P
   };
 }
 
-/** The certificate is not checked: it may not list the address. */
-async function askOnce(url: URL): Promise<Answer> {
+/**
+ * The certificate is not checked: it may not list the address. Null: the request says nothing about
+ * clients. When the virtual IP comes to this host or leaves it, the host's own open connections to
+ * it break, even in a handover that keeps those of all other machines.
+ */
+async function askOnce(url: URL): Promise<Answer | null> {
+  const ownAddresses = nameOwnAddresses();
   const startAt = performance.now();
   const page = await fetchPage(url, { timeoutMs: ANSWER_MAX_MS, wants: "status", headers: CLIENT });
   const times = { startAt, endAt: performance.now() };
-  if (page.kind === "failed") return { ...times, problem: page.reason };
-  return { ...times, problem: page.status < SERVER_ERROR ? null : `status ${page.status}` };
+  if (page.kind === "answered")
+    return { ...times, problem: page.status < SERVER_ERROR ? null : `status ${page.status}` };
+  const wasOpen = page.cause === "cut" || page.cause === "stalled";
+  return wasOpen && nameOwnAddresses() !== ownAddresses ? null : { ...times, problem: page.reason };
+}
+
+function nameOwnAddresses(): string {
+  const all = Object.values(networkInterfaces()).flatMap((own = []) => own);
+  return all.map(({ address }) => address).join();
 }
 
 /** One interruption, in wall-clock time. */

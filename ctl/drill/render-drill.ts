@@ -88,11 +88,12 @@ export function joinPast(
     const { scenario: what, node, by, fromWallMs, outageMs, promisedMs, problem } = one;
     return { kind: "drill", what, node, by, fromWallMs, outageMs, promisedMs, problem };
   });
-  const isOfDrill = ({ fromWallMs }: Failover): boolean =>
-    drills.some((one) => one.fromWallMs <= fromWallMs && fromWallMs <= (one.untilWallMs ?? 0));
-  const others = failovers.filter((failover) => !isOfDrill(failover));
+  const drillAt = (atMs: number): PastDrill | undefined =>
+    drills.find((one) => one.fromWallMs <= atMs && atMs <= (one.untilWallMs ?? 0));
+  // A drill stands for its outages only if it has measured them.
+  const others = failovers.filter((one) => (drillAt(one.fromWallMs)?.outageMs ?? null) === null);
   const real = others.map(({ outages, chain, fromWallMs, untilWallMs }): PastFailover => {
-    const kind = isCommand(chain[0]) ? "asked" : "real";
+    const kind = isCommand(chain[0]) || drillAt(fromWallMs) !== undefined ? "asked" : "real";
     const names = [...new Set(outages.map(({ resource }) => resource))];
     const outageMs = untilWallMs === null ? null : untilWallMs - fromWallMs;
     const node = outages[0]?.node ?? "";
@@ -120,8 +121,11 @@ export function renderPast(past: readonly PastFailover[]): string {
     .join("\n");
 }
 
-function renderTimes({ outageMs, promisedMs, problem }: PastFailover): string {
-  const measured = outageMs === null ? problem : renderOutage(outageMs);
+/** `0.3 s, promised 1.2 s`. A drill that ended early has put no promise to the test. */
+export function renderTimes({ outageMs, promisedMs, problem }: PastFailover): string {
+  if (outageMs === null) return problem;
+  const measured = renderOutage(outageMs);
+  if (problem !== "") return `${outageMs === 0 ? "" : `${measured}, `}ended early: ${problem}`;
   return promisedMs === null ? measured : `${measured}, promised ${renderOutage(promisedMs)}`;
 }
 

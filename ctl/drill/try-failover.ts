@@ -3,8 +3,9 @@
 import { listDrills, type PastDrill } from "../../agent/core/journal/index.ts";
 import type { DrillScenario } from "../../agent/core/model/index.ts";
 import { visibleLine } from "../../base/index.ts";
+import { askNode } from "../agent-client/ask-node.ts";
 import { type AgentClient, readHistory } from "../agent-client/connect.ts";
-import { failed, refused } from "../ctl-error.ts";
+import { CtlError, failed, orError, refused } from "../ctl-error.ts";
 import { ENDING_SIGNALS, onSignals } from "../host/own-process.ts";
 import { type Session, whoAsks } from "../session.ts";
 import { putInStandby, simulateChange } from "../what-if/index.ts";
@@ -66,9 +67,12 @@ export async function tryFailover(
   if (!("node" in plan)) {
     throw failed(...plan.map((problem) => (busy === "" ? problem : `${busy}: ${problem}`)));
   }
+  // A node that cannot tell now still refuses the order to strike.
+  const obstacle = await orError(askNode(agent, plan.node, { kind: "drillObstacle", scenario }));
+  if (!(obstacle instanceof CtlError) && obstacle !== "") throw failed(obstacle);
   const url = request.url ?? firstPage(status, cib);
   if (url === null) throw refused("the cluster has no address; use --url to name a page");
-  const former = drills.findLast((one) => one.scenario === scenario);
+  const former = drills.findLast((one) => one.scenario === scenario && one.problem === "");
   const text = renderPlan(plan, former ?? null, await isHandedOver(agent, plan));
   if (request.showPlan !== null) {
     request.showPlan(plan, text);

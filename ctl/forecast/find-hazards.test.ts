@@ -30,6 +30,18 @@ suite("the hazards of a start on ip1", () => {
     findings: [exampleObstacle(id, "port 80", { code })],
   });
 
+  test("a backend that is down only there is named before clients move", () => {
+    const warnedOf = (...nodes: readonly string[]) =>
+      findHazards([MOVE], {
+        readiness: [{ node: "ip1", state: "ready", reason: "", checkedAtWallMs: 1, findings: [] }],
+        nodes: [],
+        resources: RESOURCES.map((one) => ({ ...one, address: one.id === "vip" ? "::1" : "" })),
+        downBackends: nodes.map((node) => ({ node, resource: "web", name: "app/a" })),
+      }).map(({ text }) => text);
+    assert.deepEqual(warnedOf("ip1"), ["backend app/a of web is down for ip1"]);
+    assert.deepEqual([warnedOf("ip2"), warnedOf("ip1", "ip2")], [[], []]);
+  });
+
   test("a ban that the change itself removes is not in the way of the move back", () => {
     assert.deepEqual(find(about("vip", "forbidden")), []);
     assert.deepEqual(find(about("vip")), [["ip1 is not ready for vip: port 80", true]]);

@@ -4,6 +4,7 @@ import {
   type Absence,
   type ClusterStatus,
   type Command,
+  type DownBackend,
   isAddressAgent,
   isAdvisory,
   listPrimitives,
@@ -147,7 +148,7 @@ export interface Hazard {
 export function findHazards(
   starts: readonly Disruption[],
   status: Pick<ClusterStatus, "readiness" | "nodes" | "resources"> &
-    Partial<Pick<ClusterStatus, "findings">>,
+    Partial<Pick<ClusterStatus, "findings" | "downBackends">>,
 ): readonly Hazard[] {
   const hazards = status.readiness.flatMap((target) => {
     const { node, state, reason, findings } = target;
@@ -173,14 +174,15 @@ export function findHazards(
     ];
   });
   const arrivals = starts.filter(({ what }) => what !== "restart");
-  const ofData = status.readiness.flatMap(({ node }) => {
+  const ofClients = status.readiness.flatMap(({ node }) => {
     const moved = arrivals.flatMap(({ to, resource }) => (to === node ? baseOf(resource) : []));
     const hasClients = status.resources.some(({ id, address }) => address && moved.includes(id));
-    return findDataHazards(status.findings ?? [], node).filter(
-      ({ resource }) => hasClients || moved.includes(resource),
-    );
+    return [
+      ...findDataHazards(status.findings ?? [], node),
+      ...findBackendHazards(status.downBackends ?? [], node),
+    ].filter(({ resource }) => hasClients || moved.includes(resource));
   });
-  const distinct = [...new Map([...ofData, ...hazards].map((one) => [one.text, one])).values()];
+  const distinct = [...new Map([...ofClients, ...hazards].map((one) => [one.text, one])).values()];
   return distinct
     .toSorted((a, b) => Number(b.isOfStart) - Number(a.isOfStart))
     .slice(0, HAZARDS_MAX);
@@ -192,6 +194,17 @@ export function findDataHazards(findings: ClusterStatus["findings"], target: Nod
     .filter(({ code, node }) => code === "data-missing" && node === target)
     .map(({ resource, summary }) => {
       const text = `${summary}. Clients will miss it there; "lbctl status" says how to copy it`;
+      return { resource, text, isOfStart: false };
+    });
+}
+
+/** The backends that are down only for the node that clients move to. */
+function findBackendHazards(down: readonly DownBackend[], target: NodeName) {
+  const ofOther = down.filter(({ node }) => node !== target);
+  return down
+    .filter((one) => !ofOther.some((is) => is.resource === one.resource && is.name === one.name))
+    .map(({ resource, name }) => {
+      const text = `backend ${name} of ${resource} is down for ${target}`;
       return { resource, text, isOfStart: false };
     });
 }

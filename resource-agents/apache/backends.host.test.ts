@@ -21,6 +21,7 @@ import { modulesLines, writeHttpdConfig } from "../../test/host/conformance/http
 import { makeCertificate } from "../../test/host/conformance/test-certificate.ts";
 import { httpdFlavour } from "../../test/lab/httpd-files.ts";
 import { exampleQueryContext } from "../../test/support/query-context.ts";
+import type { RuntimeUse } from "../server-process/server-runtime.ts";
 import { APACHE_BACKENDS } from "./backends.ts";
 import { parseManager } from "./balancer-page.ts";
 import { APACHE_AGENT } from "./index.ts";
@@ -296,6 +297,24 @@ suite("the backends of a real httpd", function () {
       [`127.0.0.1:${a}`, "lone:80", "other:3"],
     );
   });
+
+  for (const change of ["w_lf=7", "w_wr=other", "w_ls=1"]) {
+    test(`a reload is warned of only after a change in the manager: ${change}`, async () => {
+      const manager = '<Location /m>\nProxyPass "!"\nSetHandler balancer-manager\n</Location>\n';
+      await start(pool("loadfactor=2.5 redirect=b") + pass + manager, false);
+      const count = async (use: RuntimeUse) =>
+        (await APACHE_AGENT.runtime?.listUncompared?.(context(), use))?.length;
+      await order(nameOf(a), "drain");
+      await order(nameOf(a), "ready");
+      assert.deepEqual([await count("warning"), await count("decision")], [0, 1]);
+      const { serverName, rows } = parseManager(await get("/m")) ?? assert.fail();
+      await fetchPage(new URL(`http://127.0.0.1:${port}/m`), {
+        ...{ timeoutMs: 60_000, host: "shop.example", form: `${rows[0]?.fields}&${change}` },
+        headers: { referer: `http://${serverName}/` },
+      });
+      assert.equal(await count("warning"), 1);
+    });
+  }
 
   test("a virtual host that hides the manager is an obstacle, with its setting", async () => {
     await start(site("shop.example", `${pool()}Redirect / https://shop.example/`));

@@ -268,19 +268,53 @@ function judgeHealth(load: Load, { check }: MemberSettings, { failsChecks }: Man
   return hasPassed && ({ health: "up", isChecked: true } as const);
 }
 
+/**
+ * True if the manager shows the load factors, sets and routes that httpd has loaded from its files.
+ * False also if a page cannot be read. It keeps nothing, so it may run beside the other calls.
+ */
+export async function hasLoadedSettings(context: ResourceAgentContext): Promise<boolean> {
+  const load = await findLoad(context, { keeps: false });
+  if (load === null) return false;
+  for (const scope of load.scopes) {
+    // A virtual host that is bound to the virtual IP has no manager on the standby.
+    const here = scope.places.filter(({ url }) => isAddressHere(url.hostname));
+    if (here.length > 0 && !(await showsLoaded(context, scope, here))) return false;
+  }
+  return true;
+}
+
+async function showsLoaded(context: ResourceAgentContext, scope: Scope, places: Scope["places"]) {
+  const members = new Map(scope.members.map((one) => [one.name, one]));
+  const request = { serverName: scope.page?.serverName, order: undefined };
+  for (const place of places) {
+    const answer = await askManager(context, place, request);
+    const rows = "rows" in answer ? answer.rows.filter(({ name }) => members.has(name)) : [];
+    if (rows.length === 0) continue;
+    return rows.every(({ name, factor, set, route, redirect }) => {
+      const loaded = members.get(name);
+      const hasRoutes = loaded?.route === route && loaded.redirect === redirect;
+      return hasRoutes && loaded.weight === Number(factor) && loaded.set === set;
+    });
+  }
+  return false;
+}
+
 function settingsOf(context: ResourceAgentContext): ApacheSettings | null {
   const found = readApacheSettings(context);
   return found.kind === "refused" ? null : found.settings;
 }
 
 /** Null: httpd does not run here. It writes its PID file again at each reload. */
-async function findLoad(context: ResourceAgentContext): Promise<Load | null> {
+async function findLoad(
+  context: ResourceAgentContext,
+  { keeps } = { keeps: true },
+): Promise<Load | null> {
   const settings = settingsOf(context);
   if (settings === null || findParent(settings) === null) return null;
   const known = loads.get(context.resource);
   if (known !== undefined && known.stamp === stampOf(settings, known.pidFile)) return known;
   const load = await readLoad(context, settings);
-  if (load !== null) loads.set(context.resource, load);
+  if (load !== null && keeps) loads.set(context.resource, load);
   return load;
 }
 

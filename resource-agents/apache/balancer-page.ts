@@ -13,6 +13,7 @@ const TITLE = /<h1>Load Balancer Manager for ([^<]{0,300})<\/h1>/;
 /** Before 2.4.41, as on RHEL 8, a link stands in single quotes. */
 const LINK = /^["'][^"?]*\?b=([^"&]*)&(?:amp;)?w=([^"]*?)&(?:amp;)?nonce=([^"']*)["']>/;
 /** The cells of a row, counted from the one after its link. */
+const [ROUTE_CELL, REDIRECT_CELL] = [1, 2];
 const [FACTOR_CELL, SET_CELL, STATUS_CELL, ELECTED_CELL, BUSY_CELL] = [3, 4, 5, 6, 7];
 /** The manager applies `N` before `D`, so `maint` leaves a drain on until `D` holds. */
 const FLAGS: Readonly<Record<BackendMode, string>> = {
@@ -35,6 +36,9 @@ export interface ManagerRow {
   readonly set: number;
   /** Its load factor, with two decimals. */
   readonly factor: string;
+  /** Its route, and the one to which its sessions are redirected; "": none. */
+  readonly route: string;
+  readonly redirect: string;
   /** Made at random for each balancer when httpd loads its files. */
   readonly nonce: string;
   /** The fields of a form that name this backend. */
@@ -131,6 +135,8 @@ export function parseManager(html: string): ManagerPage | null {
         isStandby: flags.includes("Stby") || flags.includes("Spar"),
         set: Number(cells[SET_CELL]) || 0,
         factor: cells[FACTOR_CELL] ?? "",
+        route: cells[ROUTE_CELL] ?? "",
+        redirect: cells[REDIRECT_CELL] ?? "",
         nonce,
         fields: `b=${balancer}&w=${worker.replaceAll("&", "%26")}&nonce=${nonce}`,
       },

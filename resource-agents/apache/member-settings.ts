@@ -19,6 +19,8 @@ export interface MemberSettings {
   readonly isTls: boolean;
   readonly weight: number;
   readonly set: number;
+  readonly route: string;
+  readonly redirect: string;
   readonly isStandby: boolean;
   readonly obstacle: string | null;
   readonly harm: string | null;
@@ -53,6 +55,8 @@ export function openMemberSettings(lines: readonly Directive[]) {
       isTls: line.args.some((word) => /^(?:https|wss|h2):/i.test(word)),
       weight: Number(settingOf(own, "loadfactor")) || 1,
       set: Number(settingOf(own, "lbset")) || 0,
+      route: settingOf(own, "route") ?? "",
+      redirect: settingOf(own, "redirect") ?? "",
       isStandby: /[HR]/i.test(flags),
       obstacle: /^none$/i.test(settingOf(shared, "nonce") ?? "")
         ? `with "nonce=None" the balancer-manager ignores every change; remove that setting`

@@ -1,11 +1,17 @@
 import type { RuntimeEntry, RuntimeItem } from "../../base/index.ts";
 
+/**
+ * What a list of runtime state is for. `decision`: whether to reload unasked, so it has whatever
+ * might be lost. `warning`: people read it, so it leaves out what shows no sign of a change.
+ */
+export type RuntimeUse = "decision" | "warning";
+
 /** Access to the state of a running server that a reload would reset. */
 export interface ServerRuntime<Context> {
   /** The items that are compared between the hosts. Empty if the server does not run here. */
   readonly list?: (context: Context) => Promise<readonly RuntimeItem[]>;
   /** Further items, which are read only before a reload or a stop. */
-  readonly listUncompared?: (context: Context) => Promise<readonly RuntimeItem[]>;
+  readonly listUncompared?: (context: Context, use: RuntimeUse) => Promise<readonly RuntimeItem[]>;
   /** The entries of a copyable item; null: they cannot be read. */
   readonly readEntries?: (
     context: Context,

@@ -203,7 +203,7 @@ const PLAN: Texts<PlannedEffects & Record<PlanExtra, unknown>> = {
   comesToRest: "false: the cluster would never become stable",
   dangers:
     "warnings that clients would be left without service: something would run nowhere, or on a " +
-    "node that is not ready",
+    "node that is not ready, or would restart without a handover",
   text: "the plan as it is printed for people",
 };
 
@@ -273,7 +273,7 @@ const PAST_FAILOVER: Texts<PastFailover> = {
   fromWallMs: "when it began",
   outageMs: "time without service, or null if unknown",
   promisedMs: "for a drill, the longest outage expected; otherwise null",
-  problem: "why `outageMs` is unknown; empty if it is known",
+  problem: "why a drill ended early, or why `outageMs` is unknown; otherwise empty",
 };
 
 const BACKEND_LIST: Texts<BackendList> = {

@@ -209,6 +209,10 @@ const STATUS_MEMBERS = [
       "`state`: `ok`, `failing`, `maintenance` or `unknown`",
   ],
   [
+    "`downBackends`",
+    "single backends that are down for a `node`, with `resource` and `name`; only the first few",
+  ],
+  [
     "`nodes[].host`",
     "[memory, load and disks](monitoring.md#memory-and-disk-space); sizes in bytes",
   ],

@@ -7,6 +7,7 @@ export {
   stepAlerts,
 } from "./alerts/step-alerts.ts";
 export { UNSHARED_MAX } from "./changes/unshared-changes.ts";
+export { findDrillObstacle } from "./drill/settle-drill.ts";
 export {
   type BackendsEffect,
   type BackendsEvent,

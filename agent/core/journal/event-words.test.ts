@@ -23,6 +23,20 @@ suite("words of events", () => {
     assert.equal(wordsOf(unseen), "drill heartbeat-cut is over: clients noticed nothing");
     assert.equal(wordsOf(seen), "drill switchover is over: clients missed 0.3 s");
   });
+
+  test("a drill that was ended early is not told like one that has proved something", () => {
+    const events = exampleEvents(
+      '1000 ip1 drillEnded scenario=heartbeat-cut outageMs=0 problem="it was ended"',
+      '2000 ip1 drillEnded scenario=agent-killed problem="it could not start"',
+    );
+    assert.deepEqual(
+      events.map((event) => wordsOf(event)),
+      [
+        "drill heartbeat-cut ended early: it was ended. Until then, clients noticed nothing",
+        "drill agent-killed ended early: it could not start",
+      ],
+    );
+  });
 });
 
 suite("who has run a command", () => {

@@ -286,9 +286,10 @@ function tellDrillEnd({ scenario = "", outageMs, problem = "", staysFor }: Field
   const missed = Number(outageMs);
   const measured =
     missed === 0 ? "clients noticed nothing" : `clients missed ${renderSeconds(missed)}`;
-  const end = outageMs === undefined ? problem : measured;
+  const soFar = outageMs === undefined ? "" : `. Until then, ${measured}`;
+  const end = problem === "" ? `is over: ${measured}` : `ended early: ${problem}${soFar}`;
   const stays = staysFor === undefined ? "" : `. What has moved stays, because ${staysFor}`;
-  return `drill ${scenario} is over: ${end}${stays}`;
+  return `drill ${scenario} ${end}${stays}`;
 }
 
 function tellPerson(fields: Fields): string {

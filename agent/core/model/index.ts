@@ -504,6 +504,7 @@ export {
   type Coverage,
   type DifferenceStatus,
   DOCTOR_FILE,
+  type DownBackend,
   type DriftRemedy,
   type DriftStatus,
   type FailcountStatus,

@@ -65,6 +65,12 @@ const QUERIES = {
     answer: list(CHECKED_BACKEND),
     isForReaders: false,
   },
+  /** Why the node would refuse to be struck by this drill, whatever else happens; "": no reason. */
+  drillObstacle: {
+    query: kind("drillObstacle", { scenario: TEXT }),
+    answer: TEXT,
+    isForReaders: true,
+  },
 };
 
 /** The name of a query. */

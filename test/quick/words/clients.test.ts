@@ -1,13 +1,30 @@
 /** What the status says about clients: the end of an outage, failing parts, and the advice. */
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { type AgentState, describeStatus, stepAgent } from "../../../agent/core/agent/index.ts";
+import {
+  type AgentState,
+  describeStatus,
+  listUntriedBackends,
+  stepAgent,
+} from "../../../agent/core/agent/index.ts";
+import { noteDownBackends } from "../../../agent/core/deployment/index.ts";
 import { ratePair } from "../../../agent/core/inspection/index.ts";
 import { causeWordsOf } from "../../../agent/core/journal/index.ts";
 import type { ClientCounts } from "../../../agent/core/model/index.ts";
 import { judgeStatus } from "../../../ctl/render/status/render-verdict.ts";
 import { exampleEvents } from "../../support/agent/example-events.ts";
-import { type Edit, healthyPair, NOW, obstacles, set, WEB, watched } from "./pair-states.ts";
+import {
+  type Edit,
+  healthyPair,
+  inspected,
+  NOW,
+  obstacles,
+  PASSIVE,
+  set,
+  WEB,
+  watched,
+  within,
+} from "./pair-states.ts";
 
 const TIME = { kind: "timePassed", wallMs: NOW + healthyPair().wallAheadMs } as const;
 const apply = (state: AgentState, ...edits: readonly Edit[]): AgentState => {
@@ -84,6 +101,39 @@ suite("a probe that failed in an outage which has ended", () => {
       assert.equal(apply({ ...rest, serviceWatch }).doubtsLogged.length > 0, isLogged);
     });
   }
+});
+
+suite("the active host has been cut off, and its backend probe has not passed again yet", () => {
+  for (const [name, metMsAgo, there, isRed] of [
+    ["the hosts have just met", 500, "ok", false],
+    ["the probe still fails after some seconds", 10_000, "ok", true],
+    ["it fails on the other host too", 500, "noRoute", true],
+  ] as const) {
+    test(`${name}: clients are in doubt: ${isRed}`, () => {
+      const seen = { here: "noRoute", there } as const;
+      const state = [
+        watched({ kind: "members", name: "t2", port: 0 }, seen, "2", "unknown"),
+        SILENT,
+        within("meeting", { beganAt: NOW - metMsAgo }),
+      ].reduce((one, edit) => edit(one), healthyPair());
+      const status = describeStatus(state, NOW);
+      assert.equal(judgeStatus(status).state.startsWith("CLIENTS MAY NOT BE SERVED"), isRed);
+      assert.equal(status.warnings.join().includes("That probe is being repeated"), !isRed);
+    });
+  }
+});
+
+suite("a backend that is down for the standby", () => {
+  test("is looked for there too", () => {
+    assert.deepEqual(listUntriedBackends(PASSIVE(healthyPair()), TIME.wallMs), []);
+  });
+
+  test("is in the status with that host", () => {
+    const notes = noteDownBackends(["t2/10.0.0.3:8090"]);
+    assert.deepEqual(statusOf(inspected("there", {}, { notes })).downBackends, [
+      { node: "ip2", resource: WEB.id, name: "t2/10.0.0.3:8090" },
+    ]);
+  });
 });
 
 suite("a part of the site fails", () => {

@@ -101,6 +101,7 @@ export const EXAMPLE_STATUS: ClusterStatus = {
   oldCertificates: [],
   watched: [],
   clients: null,
+  downBackends: [],
   readiness: [],
   drift: {
     comparedAtWallMs: 0,

@@ -291,7 +291,7 @@ suite("news for people", () => {
       `1200 ip1 ${ended("start", "web")}`,
       "2000 ip1 drillEnded drill=d scenario=server-killed problem=late",
     ]);
-    assert.deepEqual(textsOf(node.calls), ["drill server-killed is over: late"]);
+    assert.deepEqual(textsOf(node.calls), ["drill server-killed ended early: late"]);
   });
 
   test("what does not arrive comes again, with later news; then it is a finding", () => {

@@ -196,10 +196,14 @@ function whyNot(
   }
   if (order.kind === "begin") return "";
   if (active.length === 0) return `${local.name} runs nothing`;
-  if (order.scenario === "agent-killed" && !identity.isSupervised) {
-    return `nothing would start lb-agent on ${local.name} again: it does not run under systemd`;
-  }
-  return whyNotThere(state, now);
+  return findDrillObstacle(state, order.scenario) || whyNotThere(state, now);
+}
+
+/** The reason against a drill that only the node to be struck knows; "": there is none. */
+export function findDrillObstacle({ identity }: AgentState, scenario: string): string {
+  if (scenario !== "agent-killed" || identity.isSupervised) return "";
+  const { name } = identity.local;
+  return `nothing would start lb-agent on ${name} again: it does not run under systemd`;
 }
 
 type Begin = (state: AgentState, id: string) => AgentStep;

@@ -25,7 +25,7 @@ import {
 import { propertiesOf } from "../queries/effective-values.ts";
 import { failureOf } from "../queries/failed-parts.ts";
 import { isWorkUnderWay, restingResources } from "../queries/inspected.ts";
-import { holdsAddress, watchMode } from "../queries/watched-service.ts";
+import { watchMode } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 /**
@@ -162,10 +162,10 @@ export function hasDisabledBackends({ seen }: Backends, resource: ResourceId): b
   return Object.values(seen[resource]?.modes ?? {}).includes("maint");
 }
 
-/** The words of `service-watch-skip`; null: this node does not try single backends now. */
+/** The words of `service-watch-skip`; null: the watch is off, so no backend is tried. */
 export function listUntriedBackends(agent: AgentState, wallMs: number): readonly string[] | null {
   const now = wallMs - agent.wallAheadMs;
-  if (!holdsAddress(agent, true) || watchMode(agent, now) === "off") return null;
+  if (watchMode(agent, now) === "off") return null;
   return readProperty(propertiesOf(agent, now), "service-watch-skip");
 }
 

@@ -34,6 +34,7 @@ import {
   findStartProblem,
   judgeClients,
 } from "../queries/judge-clients.ts";
+import { hasPeer } from "../queries/ring-members.ts";
 import { isPeerSteady, watchMode } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
@@ -41,6 +42,8 @@ import type { AgentState } from "../state/agent-state.ts";
 const DEGRADED_MAX = 3;
 const NAMED_MAX = 2;
 const BOTH = "both hosts";
+/** Time after which the probes of a host that is back have a new result, also on a busy host. */
+const PROBED_AGAIN_MS = 5000;
 
 /** A verdict, with the views of its node and of the other one. */
 interface Seen extends ClientVerdict {
@@ -80,6 +83,7 @@ export function explainClients(state: AgentState, now: Instant): readonly Findin
     if (first === undefined) return [];
     if (seen.grade === "degraded") return explainDegraded(seen);
     if (seen.grade === "unreached") return explainUnreached(seen, first);
+    if (isLeftFromSplit(state, seen, now)) return explainLeftOver(seen, first);
     const wouldMove =
       watchMode(state, now) === "warn" && listReasonsToLeave(seen.own, seen.other).length > 0;
     const fix = wouldMove ? "lbctl property set service-watch=move" : "";
@@ -90,6 +94,27 @@ export function explainClients(state: AgentState, now: Instant): readonly Findin
       ? { ...explainPartial(seen, first), fix }
       : { ...explainOutage(seen, first, { began, problem }), fix };
   });
+}
+
+/**
+ * True just after the hosts have met, for a doubt from before that which the other host does not
+ * share. The probes of a host that was cut off have all failed, and need a few answers to recover.
+ */
+function isLeftFromSplit(state: AgentState, { grade, faults, other }: Seen, now: Instant): boolean {
+  const { beganAt } = state.meeting;
+  if (grade !== "doubt" || !hasPeer(state) || now - beganAt >= PROBED_AGAIN_MS) return false;
+  return faults.every(
+    ({ probeState: { subject, sinceAt } }) =>
+      sinceAt < beganAt && !isFailing(other, subjectKey(subject)),
+  );
+}
+
+function explainLeftOver({ node }: Seen, { probeState }: Fault): Finding {
+  const summary = `the probes of ${node} are being repeated`;
+  const cause = describeServiceCause(probeState, node);
+  const text = `While the hosts were apart, ${cause}. That probe is being repeated`;
+  const { resource } = probeState.subject;
+  return findingOf("service-degraded", { node, resource, summary, text });
 }
 
 /** What the watch has seen where no client is proven to fail. An alarm says more. */

@@ -5,6 +5,7 @@ import { findMonitoring, type Monitoring } from "../../configuration/index.ts";
 import { copyCommand } from "../../inspection/index.ts";
 import {
   type Cib,
+  type DownBackend,
   type Finding,
   findingOf,
   type LostChange,
@@ -226,12 +227,9 @@ function tell(id: ResourceId, monitoring: Monitoring): readonly Finding[] {
 
 /** Findings for what people have left on servers: stopped edits, and backends in maintenance. */
 export function explainNotes(state: AgentState): readonly Finding[] {
-  const { inspections, identity, cib } = state;
+  const { identity, cib } = state;
   const types = new Map(listPrimitives(cib).map(({ id, agent }) => [id, agent.type]));
-  const hosts = [
-    { node: identity.local.name, known: inspections.here },
-    { node: identity.peer.name, known: hasPeer(state) ? inspections.there : null },
-  ];
+  const hosts = listInspected(state);
   return hosts.flatMap(({ node, known }) =>
     (known?.inspection.resources ?? [])
       .filter(({ resource }) => types.has(resource))
@@ -282,6 +280,23 @@ export function explainNotes(state: AgentState): readonly Finding[] {
         }),
       ),
   );
+}
+
+/** The backends that the findings `backend-down` name, for programs. */
+export function describeDownBackends(state: AgentState): readonly DownBackend[] {
+  return listInspected(state).flatMap(({ node, known }) =>
+    (known?.inspection.resources ?? []).flatMap(({ resource, notes = [] }) =>
+      notes.flatMap(({ backends = [] }) => backends.map((name) => ({ node, resource, name }))),
+    ),
+  );
+}
+
+function listInspected(state: AgentState) {
+  const { inspections, identity } = state;
+  return [
+    { node: identity.local.name, known: inspections.here },
+    { node: identity.peer.name, known: hasPeer(state) ? inspections.there : null },
+  ];
 }
 
 /** True if that host finds the same backends down. */

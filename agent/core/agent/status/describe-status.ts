@@ -68,7 +68,7 @@ import { hasSpareLevels, listUnfenceable } from "../queries/usable-devices.ts";
 import { usesWatchdog } from "../queries/watchdog-wait.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { describeClients } from "./describe-clients.ts";
-import { explainUnmonitored } from "./describe-configuration.ts";
+import { describeDownBackends, explainUnmonitored } from "./describe-configuration.ts";
 import { describeEarlyTakeover } from "./describe-drains.ts";
 import { describeDrift } from "./describe-drift.ts";
 import { describeReadiness, findHostTroubles } from "./describe-hosts.ts";
@@ -158,6 +158,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
       ({ servedUntil = [] }) => servedUntil,
     ),
     watched: listWatched(state),
+    downBackends: describeDownBackends(state),
     clients: describeClients(state, unserved.some(isAboutClients), now),
   };
   const troubles = listTroubles(state, unserved, now);

@@ -72,8 +72,18 @@ export interface ClusterStatus {
   readonly watched?: readonly WatchedPath[];
   /** What real clients get. Null or absent: the service watch is off, or no host has an address. */
   readonly clients?: ClientStatus | null;
+  /** The first few single backends of each server that are down, for each host. */
+  readonly downBackends?: readonly DownBackend[];
   /** Null or absent: the profile is not `guest`. */
   readonly earlyTakeover?: EarlyTakeoverStatus | null;
+}
+
+/** A backend that is down for one host, in a group that has others. */
+export interface DownBackend {
+  readonly node: string;
+  readonly resource: string;
+  /** As `lbctl backend` takes it: its group, a slash, and its own name. */
+  readonly name: string;
 }
 
 /** What the service watch has seen of real clients. */
