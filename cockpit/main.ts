@@ -6,6 +6,9 @@ import { TaskRunner } from "./operate/run-task.ts";
 import { type PageFacts, renderPage } from "./view/page.ts";
 import type { Actions } from "./view/task-dialog.ts";
 
+/** Storage key of Cockpit's choice: `light`, `dark` or `auto`. */
+const CHOICE = "shell:style";
+
 const { cockpit } = window;
 const lbctl = lbctlOf(cockpit);
 const root = document.getElementById("page") ?? document.body;
@@ -46,9 +49,6 @@ function change(news: Partial<PageFacts>): void {
     (root.querySelector("dialog") ?? root.querySelector<HTMLElement>(".tasks"))?.focus();
   }
 }
-
-/** Storage key of Cockpit's choice: `light`, `dark` or `auto`. */
-const CHOICE = "shell:style";
 
 function followTheme(): void {
   const isSystemDark = window.matchMedia("(prefers-color-scheme: dark)");

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
 import type { Lbctl } from "../bridge/lbctl.ts";
 import { followPair, NO_FACTS, oneAtATime, type PairFacts } from "./follow-pair.ts";
 
@@ -13,10 +14,12 @@ suite("the pair behind the page", () => {
   test("is read again only where a change of the status says so", async () => {
     const asked: string[] = [];
     let facts: PairFacts = NO_FACTS;
+    let isBroken = false;
     let take = (_text: string): void => {};
     const lbctl: Lbctl = {
       read: async ([word = ""]) => {
         asked.push(word);
+        if (isBroken) throw new Error("no answer");
         return ANSWERS[word] ?? "";
       },
       start: (_words, use) => {
@@ -29,7 +32,7 @@ suite("the pair behind the page", () => {
     });
     const told = async (eventsKept: number, cibVersion: string): Promise<readonly string[]> => {
       asked.length = 0;
-      take(`${JSON.stringify({ eventsKept, cibVersion })}\n`);
+      take(`${JSON.stringify({ ...EXAMPLE_STATUS, eventsKept, cibVersion })}\n`);
       await new Promise((resolve) => setImmediate(resolve));
       return asked;
     };
@@ -39,6 +42,10 @@ suite("the pair behind the page", () => {
     // Nothing was an outage or a drill, so the former ones are the same.
     assert.deepEqual(await told(2, "0.1.0"), ["timeline"]);
     assert.deepEqual(await told(2, "0.2.0"), ["config"]);
+    isBroken = true;
+    assert.deepEqual([await told(3, "0.2.0"), facts.problem], [["timeline"], "no answer"]);
+    isBroken = false;
+    assert.deepEqual([await told(3, "0.2.0"), facts.timelineAsOf], [["timeline"], 3]);
   });
 
   test("calls that come while work is under way become one", async () => {

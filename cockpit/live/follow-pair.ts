@@ -9,6 +9,7 @@ import {
   type RunningCommand,
   splitLines,
 } from "../bridge/lbctl.ts";
+import { needsConstraints } from "../operate/run-task.ts";
 
 /** Time between two attempts to reach an agent that is gone. */
 const RETRY_MS = 2_000;
@@ -21,20 +22,12 @@ type Report = (news: Partial<PairFacts>) => void;
 export function followPair(lbctl: Lbctl, report: Report): () => void {
   let running: RunningCommand | null = null;
   let timer: ReturnType<typeof setTimeout> | undefined;
-  const readHistory = oneAtATime(historyReader(lbctl, report));
-  const readCib = oneAtATime(() => reportCib(lbctl, report));
-  const readCertificates = oneAtATime(() => reportCertificates(lbctl, report));
   const begin = (): void => {
-    let [events, version, files] = [-1, "", ""];
+    const readRest = openReads(lbctl, report);
     const take = splitLines((line) => {
       const status: PairStatus = JSON.parse(line);
       report({ status, lost: "" });
-      if (status.eventsKept !== events) readHistory();
-      if (status.cibVersion !== version) readCib();
-      // A renewed certificate comes with an event, such as the reload.
-      const used = status.certificates?.join() ?? "";
-      if (used !== files || (used !== "" && status.eventsKept !== events)) readCertificates();
-      [events, version, files] = [status.eventsKept, status.cibVersion, used];
+      readRest(status);
     });
     const started = lbctl.start(["status", "--follow", ...JSON_FORMAT], take);
     running = started;
@@ -72,20 +65,50 @@ export function oneAtATime(work: () => Promise<void>): () => void {
   };
 }
 
-/** Reads the timeline, and the past outages too when its outages or drills have changed. */
-function historyReader(lbctl: Lbctl, report: Report): () => Promise<void> {
-  let known = "";
-  return () =>
-    reportRead(report, async () => {
-      const printed: PrintedTimeline = JSON.parse(await lbctl.read(["timeline", ...JSON_FORMAT]));
-      const drills = printed.events.filter(({ code }) => code.startsWith("drill"));
-      const wanted = JSON.stringify([printed.outages, drills.map(({ id }) => id)]);
-      if (wanted === known) return { timeline: printed.lines };
-      report({ timeline: printed.lines });
-      const past = JSON.parse(await lbctl.read(["drill", "history", "--all", ...JSON_FORMAT]));
-      known = wanted;
-      return { past };
-    });
+/** The reads besides the status. Each starts a process, so it is made only after a change. */
+function openReads(lbctl: Lbctl, report: Report): (status: PairStatus) => void {
+  const readJson = async (...words: readonly string[]) =>
+    JSON.parse(await lbctl.read([...words, ...JSON_FORMAT]));
+  const followCib = follow(report, async () => ({ cib: await readJson("config") }));
+  const followPast = follow(report, async () => ({
+    past: await readJson("drill", "history", "--all"),
+  }));
+  const followCertificates = follow(report, () => readCertificates(lbctl));
+  let [eventsKept, files] = [-1, ""];
+  const followTimeline = follow(report, async () => {
+    const timelineAsOf = eventsKept;
+    const { events, outages, lines }: PrintedTimeline = await readJson("timeline");
+    const lastOf = (codes: RegExp) => events.findLast(({ code }) => codes.test(code))?.id;
+    followPast(JSON.stringify([outages, lastOf(/^drill/)]));
+    followCertificates(files && `${files} ${lastOf(/^(?:certificate|deploymentEnded)/)}`);
+    return { timeline: lines, timelineAsOf };
+  });
+  return (status) => {
+    [eventsKept, files] = [status.eventsKept, status.certificates?.join() ?? ""];
+    followTimeline(`${eventsKept} ${files}`);
+    if (needsConstraints(status)) followCib(status.cibVersion);
+  };
+}
+
+/**
+ * Returns a function that reads when its `version` has changed, from "" at first, or the last read
+ * has failed. It reports the result, or the error as `problem`.
+ */
+function follow(report: Report, read: () => Promise<Partial<PairFacts>>) {
+  let known: string | null = "";
+  const start = oneAtATime(() =>
+    read().then(
+      (news) => report({ ...news, problem: "" }),
+      (error: Error) => {
+        known = null;
+        report({ problem: error.message });
+      },
+    ),
+  );
+  return (version: string): void => {
+    if (version !== known) start();
+    known = version;
+  };
 }
 
 /** The part of the `lbctl timeline` document that the page needs. */
@@ -95,27 +118,11 @@ interface PrintedTimeline {
   readonly lines: readonly TimelineLine[];
 }
 
-function reportCib(lbctl: Lbctl, report: Report): Promise<void> {
-  return reportRead(report, async () => ({
-    cib: JSON.parse(await lbctl.read(["config", ...JSON_FORMAT])),
-  }));
-}
-
 const EXPIRY = /^lb_cluster_certificate_expiry_timestamp_seconds\{.*file="(.*?)".*\} (\d+)/gm;
 
-function reportCertificates(lbctl: Lbctl, report: Report): Promise<void> {
-  return reportRead(report, async () => {
-    const found = [...(await lbctl.read(["metrics"])).matchAll(EXPIRY)];
-    return { certificates: new Map(found.map(([, file = "", end]) => [file, 1000 * Number(end)])) };
-  });
-}
-
-/** Reports the result of a read, or its error as `problem`. */
-async function reportRead(report: Report, read: () => Promise<Partial<PairFacts>>): Promise<void> {
-  await read().then(
-    (news) => report({ ...news, problem: "" }),
-    (error: Error) => report({ problem: error.message }),
-  );
+async function readCertificates(lbctl: Lbctl): Promise<Partial<PairFacts>> {
+  const found = [...(await lbctl.read(["metrics"])).matchAll(EXPIRY)];
+  return { certificates: new Map(found.map(([, file = "", end]) => [file, 1000 * Number(end)])) };
 }
 
 /** Formats times in the host's time zone, so that they agree with its logs and with `lbctl`. */
@@ -159,8 +166,11 @@ export interface PairFacts {
   readonly lost: string;
   /** Lines of the last day, oldest first. */
   readonly timeline: readonly TimelineLine[] | null;
+  /** The `eventsKept` of the status at the time when they were read. */
+  readonly timelineAsOf: number;
   /** Drills and outages of the last 90 days, newest first. */
   readonly past: readonly PastFailover[] | null;
+  /** Read only where the buttons depend on it. */
   readonly cib: Cib | null;
   /** The end of each certificate of this host, by its file. */
   readonly certificates: ReadonlyMap<string, number>;
@@ -173,6 +183,7 @@ export const NO_FACTS: PairFacts = {
   status: null,
   lost: "",
   timeline: null,
+  timelineAsOf: -1,
   past: null,
   cib: null,
   certificates: new Map(),

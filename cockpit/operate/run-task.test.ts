@@ -54,6 +54,6 @@ suite("a command of the page", () => {
     const { runner, last } = runnerWith(["moves a", "moves a"], { error: "ended" });
     await runner.open(TASK);
     await runner.agree();
-    assert.deepEqual([last()?.phase, last()?.text], ["refused", "begun\n"]);
+    assert.deepEqual([last()?.phase, last()?.text], ["failed", "begun\n"]);
   });
 });

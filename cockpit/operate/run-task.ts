@@ -10,12 +10,12 @@ import {
 import { identifyServer } from "../../base/index.ts";
 import { JSON_FORMAT, type Lbctl, type RunningCommand } from "../bridge/lbctl.ts";
 
-// Runs a task through its phases: planning, asking, running, and then done or refused.
+// Runs a task through its phases: planning, asking, running, and then done or failed.
 
 export interface OpenTask {
   readonly task: Task;
-  /** `refused`: it cannot be done, or its plan cannot be made. `ended`: the user has ended it. */
-  readonly phase: "planning" | "asking" | "running" | "done" | "refused" | "ended";
+  /** `refused`: there is no plan, so nothing was run. `ended`: the user has ended it. */
+  readonly phase: "planning" | "refused" | "asking" | "running" | "done" | "failed" | "ended";
   /** The plan, or what the command says. */
   readonly text: string;
   /** Why the plan would leave clients without service. */
@@ -61,7 +61,7 @@ export class TaskRunner {
       (error: Error) => {
         // The output includes standard error, so it usually has the reason already.
         this.#change(task, ({ phase, text }) =>
-          phase === "ended" ? {} : { phase: "refused", text: text || error.message },
+          phase === "ended" ? {} : { phase: "failed", text: text || error.message },
         );
       },
     );
@@ -175,8 +175,14 @@ export function listMoveTasks(
   });
 }
 
+/** True if constraints decide which buttons `listMoveTasks` makes. */
+export function needsConstraints({ resources }: ClusterStatus): boolean {
+  return resources.filter(isMovable).length > 1;
+}
+
 /** Reload, restart and rollback of each server that runs. */
-export function listServerTasks({ resources }: ClusterStatus): readonly Task[] {
+export function listServerTasks({ resources, nodes }: ClusterStatus): readonly Task[] {
+  const away = nodes.find(({ isOnline }) => !isOnline)?.name;
   const servers = resources.filter((one) => identifyServer(one) !== null && one.nodes.length > 0);
   return [...new Set(servers.map(({ id }) => withoutNumber(id)))].flatMap((id) => [
     {
@@ -185,14 +191,17 @@ export function listServerTasks({ resources }: ClusterStatus): readonly Task[] {
       words: ["resource", "reload", id],
     },
     taskOf(`Restart ${id}`, ["resource", "restart", id]),
-    rollbackOf(`Roll ${id}'s configuration back`, [id]),
-    rollbackOf(`Roll ${id} back with its pages`, [id, "--with-content"]),
+    rollbackOf(`Roll ${id}'s configuration back`, [id], away),
+    rollbackOf(`Roll ${id} back with its pages`, [id, "--with-content"], away),
   ]);
 }
 
-function rollbackOf(name: string, given: readonly string[]): Task {
+/** `away`: the host that is offline, which the rollback has to leave out. */
+function rollbackOf(what: string, given: readonly string[], away: string | undefined): Task {
+  const name = away === undefined ? what : `${what}, without ${away}`;
+  const alone = away === undefined ? [] : ["--alone"];
   // The command prints its plan again, and the page cannot ask for the rest of either.
-  const words = ["resource", "rollback", ...given, "--full"];
+  const words = ["resource", "rollback", ...given, ...alone, "--full"];
   return { name, planWords: [...words, "--plan"], words: [...words, "--yes"] };
 }
 

@@ -2,7 +2,7 @@
 
 import { h, type JSX } from "preact";
 import { renderSeconds } from "../../agent/core/journal/index.ts";
-import type { PastFailover } from "../../ctl/drill/render-drill.ts";
+import { type PastFailover, renderTimes } from "../../ctl/drill/render-drill.ts";
 import type { HostClock } from "../live/follow-pair.ts";
 
 /** The width of the plot, the time at which it ends, and the clock for its labels. */
@@ -16,9 +16,9 @@ export function drawOutages(past: readonly PastFailover[], options: PlotOptions)
   if (past.length === 0) {
     return h("p", { class: "quiet" }, "No drills or outages in the last 90 days.");
   }
-  const plot = layOutOutages(past, options);
+  const plot = layOutOutages(past.filter(isPlotted), options);
   const { width, height } = plot;
-  const label = `${past.length} outages in the last 90 days; the table below lists them`;
+  const label = `${plot.marks.length} drills and outages in 90 days; the table below lists them`;
   return h("div", {}, [
     h("svg", { class: "outages", role: "img", "aria-label": label, width, height }, [
       drawGrid(plot),
@@ -56,7 +56,7 @@ function drawMark(
   const isDrill = kind === "drill";
   const when = renderWhen(outage, clock);
   return h("g", { class: kind, key: keyOf(outage) }, [
-    h("title", {}, `${when}: ${kind}, ${what} on ${node}: ${renderOutage(outage)}`),
+    h("title", {}, `${when}: ${kind}, ${what} on ${node}: ${renderTimes(outage)}`),
     h("path", { d: `M${x} ${baseline}V${y}`, class: "stem" }),
     promisedY === null ? null : h("path", { d: `M${x - 7} ${promisedY}h14`, class: "promise" }),
     isDrill
@@ -69,15 +69,13 @@ function drawTable(past: readonly PastFailover[], clock: HostClock): JSX.Element
   const names = ["When", "Kind", "What", "Host", "Without service"];
   const head = names.map((name) => h("th", { scope: "col" }, name));
   const rows = past.map((one) => {
-    const texts = [renderWhen(one, clock), one.kind, one.what, one.node, renderOutage(one)];
+    const texts = [renderWhen(one, clock), one.kind, one.what, one.node, renderTimes(one)];
     const cells = texts.map((text) => h("td", {}, text));
     return h("tr", { key: keyOf(one) }, cells);
   });
   return h("details", {}, [
     h("summary", {}, "As a table"),
-    h("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": "Outages" }, [
-      h("table", {}, [h("thead", {}, [h("tr", {}, head)]), h("tbody", {}, rows)]),
-    ]),
+    h("table", { class: "past" }, [h("thead", {}, [h("tr", {}, head)]), h("tbody", {}, rows)]),
   ]);
 }
 
@@ -89,11 +87,9 @@ function renderWhen({ fromWallMs }: PastFailover, clock: HostClock): string {
   return `${clock.day(fromWallMs)} ${clock.time(fromWallMs)}`;
 }
 
-/** `0.3 s, promised 1.2 s`. */
-function renderOutage({ outageMs, promisedMs, problem }: PastFailover): string {
-  const shown = (ms: number): string => (ms === 0 ? "none" : renderSeconds(ms));
-  const measured = outageMs === null ? problem : shown(outageMs);
-  return promisedMs === null ? measured : `${measured}, promised ${shown(promisedMs)}`;
+/** False for a drill that was refused or ended early, unless it has measured an outage by then. */
+function isPlotted({ kind, problem, outageMs }: PastFailover): boolean {
+  return kind !== "drill" || problem === "" || (outageMs ?? 0) > 0;
 }
 
 export interface Tick {
@@ -173,7 +169,7 @@ export function layOutOutages(
     marks: past.map((outage) => {
       const { fromWallMs, outageMs, promisedMs } = outage;
       const promisedY = promisedMs === null || promisedMs === 0 ? null : y(promisedMs);
-      // An outage of unknown length reaches the top of the plot.
+      // An outage that is not over reaches the top of the plot.
       return { x: x(fromWallMs), y: outageMs === null ? TOP : y(outageMs), promisedY, outage };
     }),
   };

@@ -12,7 +12,7 @@ function host(name: string, items: readonly ItemView[]): HostView {
 }
 
 function group(name: string): GroupView {
-  return { name, state: "FAILING", tone: "bad", members: "192.0.2.7:80" };
+  return { name, state: "FAILING", tone: "bad", members: ["192.0.2.7:80"], count: 1 };
 }
 
 const PAIR: PairView = {

@@ -13,6 +13,9 @@ import type {
 /** Widest usual letter in relation to the size of the font. */
 const LETTER_SHARE = 0.56;
 const TEXT_SIZE = 14;
+const DETAIL_SIZE = { most: 12, least: 9 } as const;
+/** Room at both sides of the line below a name. */
+const DETAIL_EDGES = 48;
 
 export function drawPair(view: PairView, width: number): JSX.Element {
   const places = layOutPair(view, width);
@@ -43,7 +46,7 @@ export function describePair(view: PairView): string {
     }),
     ...lines.map(({ name, isUp }) => `${name} is ${isUp ? "up" : "down"}`),
     ...(backends?.groups ?? []).map(
-      ({ name, state, members }) => `Backends of ${name}: ${state}, ${members}`,
+      (group) => `Backends of ${group.name}: ${group.state}, ${nameMembers(group)}`,
     ),
     ...nowhere.map(({ id, note }) => `${id} runs on no host: ${note}`),
   ].join(". ");
@@ -99,15 +102,33 @@ function drawGroup(group: GroupView, place: Box | undefined): JSX.Element | null
   if (place === undefined) return null;
   const { x, y, width, height } = place;
   const edge = { x: x + 8, y: y + 1, width: width - 16, height: height - 8, rx: 6 };
-  const { name, state, tone, members } = group;
+  const { name, state, tone } = group;
   return h(
     "g",
     {},
-    h("title", {}, `${name}: ${members}`),
+    h("title", {}, `${name}: ${nameMembers(group)}`),
     h("rect", { ...edge, class: tone === "bad" ? "box absent" : "box" }),
     drawItems([{ id: name, note: state, tone }], place),
-    h("text", { x: x + 34, y: y + 39, class: "quiet small" }, fitText(members, width - 48, 12)),
+    drawDetail(nameMembers(group, width - DETAIL_EDGES), place),
   );
+}
+
+/** As many whole addresses as fit, and the number of the others. */
+function nameMembers({ members, count }: GroupView, room = Number.POSITIVE_INFINITY): string {
+  const forms = members.map((_member, last) => {
+    const more = count - last - 1;
+    return [...members.slice(0, last + 1), ...(more > 0 ? [`${more} more`] : [])].join(", ");
+  });
+  return forms.findLast((form) => widthOf(form, DETAIL_SIZE.most) <= room) ?? forms[0] ?? "";
+}
+
+/** The line below a name. Its font shrinks before it is cut, since half an address is of no use. */
+function drawDetail(text: string, { x, y, width }: Omit<Box, "height">): JSX.Element {
+  const room = width - DETAIL_EDGES;
+  const { least, most } = DETAIL_SIZE;
+  const size = Math.max(least, Math.min(most, Math.floor(room / widthOf(text, 1))));
+  const look = { class: "quiet", "font-size": size };
+  return h("text", { x: x + 34, y: y + 39, ...look }, fitText(text, room, size));
 }
 
 function drawLink({ name, isUp }: LinkView, place: LinkPlace | undefined): JSX.Element | null {
@@ -134,7 +155,7 @@ function drawHost(host: HostView, place: Box | undefined): JSX.Element | null {
   const { name, state, tone, duty, dutyTone, items } = host;
   const stateText = `${SIGNS[tone]} ${state}`;
   const box = `box ${tone === "bad" ? "absent" : host.isServing ? "serving" : ""}`;
-  const room = width - 36 - stateText.length * TEXT_SIZE * LETTER_SHARE;
+  const room = width - 36 - widthOf(stateText);
   return h(
     "g",
     { key: name },
@@ -166,14 +187,19 @@ function drawItems(
   { x, y, width }: Omit<Box, "height">,
 ): JSX.Element[] {
   const shown = items.slice(0, ITEMS_MAX);
-  const lines = shown.map(({ id, note, tone }, index) => {
-    const lineY = y + index * ITEM_HEIGHT + 19;
+  const lines = shown.map((item, index) => {
+    const { id, tone } = item;
+    const top = y + heightOfItems(shown.slice(0, index), width);
+    const lineY = top + 19;
+    const isBelow = isNoteBelow(item, width);
+    const note = isBelow ? "" : item.note;
     const noteClass = tone === "good" ? "quiet" : `sign ${tone}`;
-    const noteRoom = Math.min(note.length * TEXT_SIZE * LETTER_SHARE, (width - 60) / 2);
+    const noteRoom = Math.min(widthOf(note), noteRoomOf(width));
     return h(
       "g",
       { key: id },
-      h("title", {}, note === "" ? id : `${id}: ${note}`),
+      h("title", {}, item.note === "" ? id : `${id}: ${item.note}`),
+      isBelow ? drawDetail(item.note, { x, y: top, width }) : null,
       h("text", { x: x + 16, y: lineY, class: `sign ${tone}` }, SIGNS[tone]),
       h("text", { x: x + 34, y: lineY }, fitText(id, width - 62 - noteRoom)),
       h(
@@ -184,8 +210,26 @@ function drawItems(
     );
   });
   if (shown.length === items.length) return lines;
-  const last = { x: x + 34, y: y + ITEMS_MAX * ITEM_HEIGHT + 19, class: "quiet" };
+  const last = { x: x + 34, y: y + heightOfItems(shown, width) + 19, class: "quiet" };
   return [...lines, h("text", last, `and ${items.length - ITEMS_MAX} more`)];
+}
+
+/** An address, which is the note of what is well, gets a line of its own if it has to. */
+function isNoteBelow({ note, tone }: ItemView, width: number): boolean {
+  return tone === "good" && widthOf(note) > noteRoomOf(width);
+}
+
+function noteRoomOf(width: number): number {
+  return (width - 60) / 2;
+}
+
+function heightOfItems(items: readonly ItemView[], width: number): number {
+  const below = items.filter((one) => isNoteBelow(one, width));
+  return items.length * ITEM_HEIGHT + below.length * DETAIL_HEIGHT;
+}
+
+function widthOf(text: string, size = TEXT_SIZE): number {
+  return text.length * size * LETTER_SHARE;
 }
 
 /** Cuts a text that might be wider than its room; SVG neither wraps nor cuts by itself. */
@@ -236,6 +280,7 @@ export interface LinkPlace {
 }
 
 const ITEM_HEIGHT = 28;
+const DETAIL_HEIGHT = 18;
 const HEAD_HEIGHT = 66;
 /** Most resources listed for a host; the rest are only counted. */
 const ITEMS_MAX = 8;
@@ -256,9 +301,9 @@ export function layOutPair(view: PairView, width: number): PairLayout {
   return width < COLUMN_BELOW ? inColumn(view, width) : inRow(view, width);
 }
 
-function heightOf({ items }: HostView): number {
-  const lines = Math.min(items.length, ITEMS_MAX + 1);
-  return HEAD_HEIGHT + Math.max(1, lines) * ITEM_HEIGHT + 10;
+function heightOf({ items }: HostView, width: number): number {
+  const lines = heightOfItems(items.slice(0, ITEMS_MAX + 1), width);
+  return HEAD_HEIGHT + Math.max(ITEM_HEIGHT, lines) + 10;
 }
 
 function linkCount({ links, witness }: PairView): number {
@@ -273,7 +318,7 @@ function inRow(view: PairView, width: number): PairLayout {
   const hostWidth = Math.min(HOST_WIDTH_MAX, (width - GAP_MIN) / 2);
   const top = CLIENTS.height + 52;
   const least = HEAD_HEIGHT + linkCount(view) * LINK_STEP;
-  const height = Math.max(least, ...view.hosts.map(heightOf));
+  const height = Math.max(least, ...view.hosts.map((host) => heightOf(host, hostWidth)));
   // On a wide screen the hosts stay near enough for the eye to follow a link.
   const gap = Math.min(width - 2 * hostWidth, 320);
   const left = (width - 2 * hostWidth - gap) / 2;
@@ -314,7 +359,7 @@ function inColumn(view: PairView, width: number): PairLayout {
   const hostWidth = width - RAIL - 2;
   const between = 62;
   const top = CLIENTS.height + 20;
-  const heights = view.hosts.map(heightOf);
+  const heights = view.hosts.map((host) => heightOf(host, hostWidth));
   const hosts = heights.map((height, index) => {
     const above = heights.slice(0, index).reduce((sum, each) => sum + each + between, 0);
     return { x: RAIL, y: top + above, width: hostWidth, height };

@@ -40,7 +40,7 @@ suite("what the picture says of a host", () => {
     ["OFFLINE", "cannot take over", "bad"],
   ] as const) {
     test(`${state}: ${duty}`, () => {
-      const [first, second] = viewPair(statusWith(state), new Map()).hosts;
+      const [first, second] = viewPair(statusWith(state)).hosts;
       assert.deepEqual([first?.duty, first?.tone], [duty, tone]);
       assert.equal(second?.duty, "ready to take over");
     });
@@ -52,16 +52,13 @@ suite("what the picture says of a host", () => {
     [{ slowOn: ["ip1"] }, "slow to answer", "warning"],
   ] as const) {
     test(`beside an address stands: ${note}`, () => {
-      const view = viewPair(statusWith("online", address), new Map([["vip", "192.0.2.1"]]));
+      const view = viewPair(statusWith("online", { address: "192.0.2.1", ...address }));
       assert.deepEqual(view.hosts[0]?.items, [{ id: "vip", note, tone }]);
     });
   }
 
   test("what runs nowhere stands apart, and clients reach nobody", () => {
-    const view = viewPair(
-      statusWith("online", { nodes: [], places: [], impact: "outage" }),
-      new Map(),
-    );
+    const view = viewPair(statusWith("online", { nodes: [], places: [], impact: "outage" }));
     assert.deepEqual(view.nowhere, [{ id: "vip", note: "stopped", tone: "bad" }]);
     assert.ok(view.hasAddress && view.hosts.every(({ isServing }) => !isServing));
   });
@@ -70,7 +67,7 @@ suite("what the picture says of a host", () => {
 suite("what the picture says of clients and backends", () => {
   const SERVED = { node: "ip1", level: "served", good: 9, bad: 0, unrecorded: [] } as const;
   const view = (clients: Partial<ClientStatus>, findings: ClusterStatus["findings"] = []) =>
-    viewPair({ ...statusWith("online"), findings, clients: { ...SERVED, ...clients } }, new Map());
+    viewPair({ ...statusWith("online"), findings, clients: { ...SERVED, ...clients } });
   const outage = findingOf("clients-not-served", { severity: "blocks", text: "they fail" });
 
   for (const [clients, findings, tone, label] of [
@@ -87,14 +84,14 @@ suite("what the picture says of clients and backends", () => {
   }
 
   test("a failing group comes first, with its addresses", () => {
-    const group = { resource: "web", members: ["192.0.2.7:80"] };
+    const group = { resource: "vip", members: ["192.0.2.7:80"] };
     const backends = [
       { ...group, name: "app", count: 1, state: "ok" },
       { ...group, name: "api", count: 3, state: "failing" },
     ] as const;
     assert.deepEqual(view({ backends }).backends?.groups, [
-      { name: "api", state: "FAILING", tone: "bad", members: "192.0.2.7:80, 2 more" },
-      { name: "app", state: "works", tone: "good", members: "192.0.2.7:80" },
+      { name: "api", state: "FAILING", tone: "bad", members: group.members, count: 3 },
+      { name: "app", state: "works", tone: "good", members: group.members, count: 1 },
     ]);
   });
 

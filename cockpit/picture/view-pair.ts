@@ -1,11 +1,13 @@
 /** The contents of the picture of the pair, in words. */
 import {
+  type BackendGroupStatus,
   type ClusterStatus,
   lacksServer,
   type NodeStatus,
   type ResourceStatus,
+  withoutNumber,
 } from "../../agent/core/model/index.ts";
-import { isAddressName } from "../../base/index.ts";
+import { groupBy, isAddressName } from "../../base/index.ts";
 import { type ClientsView, type Tone, viewClients } from "./view-clients.ts";
 
 export interface ItemView {
@@ -33,12 +35,14 @@ export interface LinkView {
   readonly isUp: boolean;
 }
 
-/** One group of backends. `members` are its addresses. */
+/** One group of backends. */
 export interface GroupView {
   readonly name: string;
   readonly state: string;
   readonly tone: Tone;
-  readonly members: string;
+  /** The first of its addresses, or else its backends that are down; and the number of all. */
+  readonly members: readonly string[];
+  readonly count: number;
 }
 
 /** The groups as the host with the virtual IP sees them; those that fail come first. */
@@ -61,14 +65,14 @@ export interface PairView {
   readonly hasAddress: boolean;
 }
 
-/** Derives the contents of the picture from a status; `addresses` are keyed by resource. */
-export function viewPair(status: ClusterStatus, addresses: ReadonlyMap<string, string>): PairView {
+/** Derives the contents of the picture from a status. */
+export function viewPair(status: ClusterStatus): PairView {
   const shown = status.resources.filter(({ agent }) => !agent.startsWith("stonith:"));
   const { device } = status.quorum;
   return {
     clients: viewClients(status),
     backends: viewBackends(status),
-    hosts: status.nodes.map((node) => viewHost(node, { status, shown, addresses })),
+    hosts: status.nodes.map((node) => viewHost(node, status, shown)),
     links: status.links.map(({ link, isUp }) => ({ name: `link ${link}`, isUp })),
     witness: device === null ? null : { name: "witness", isUp: device.state !== "silent" },
     nowhere: shown
@@ -85,29 +89,51 @@ export function viewPair(status: ClusterStatus, addresses: ReadonlyMap<string, s
 const GROUP_STATES = {
   failing: { state: "FAILING", tone: "bad", rank: 0 },
   maintenance: { state: "maintenance", tone: "warning", rank: 1 },
+  partly: { state: "partly down", tone: "warning", rank: 1 },
   ok: { state: "works", tone: "good", rank: 2 },
+  unused: { state: "not in use", tone: "off", rank: 2 },
   unknown: { state: "not known", tone: "off", rank: 2 },
 } as const;
 
-function viewBackends({ clients }: ClusterStatus): BackendsView | null {
+function viewBackends(status: ClusterStatus): BackendsView | null {
+  const { clients } = status;
   if (!clients?.backends?.length) return null;
   const groups = clients.backends
-    .toSorted((a, b) => GROUP_STATES[a.state].rank - GROUP_STATES[b.state].rank)
-    .map(({ name, members, count, state }) => {
-      const { rank: _rank, ...shown } = GROUP_STATES[state];
-      const more = count > members.length ? [`${count - members.length} more`] : [];
-      return { name, ...shown, members: [...members, ...more].join(", ") };
-    });
+    .map((group) => viewGroup(group, status, clients.node))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ rank: _rank, ...group }) => group);
   return { node: clients.node, groups };
 }
 
-interface PairFacts {
-  readonly status: ClusterStatus;
-  readonly shown: readonly ResourceStatus[];
-  readonly addresses: ReadonlyMap<string, string>;
+function viewGroup(group: BackendGroupStatus, status: ClusterStatus, node: string) {
+  const { resource, name, members, count, state } = group;
+  if (state !== "ok") return { name, members, count, ...GROUP_STATES[state] };
+  const own = (status.downBackends ?? []).filter(
+    (one) => one.resource === withoutNumber(resource) && one.name.startsWith(`${name}/`),
+  );
+  const down = [...groupBy(own, (one) => one.name.slice(name.length + 1))].map(
+    ([backend, all]) => `${backend} for ${all.map((one) => one.node).join(" and ")}`,
+  );
+  if (down.length > 0) return { name, members: down, count: down.length, ...GROUP_STATES.partly };
+  return {
+    name,
+    members,
+    count,
+    ...GROUP_STATES[runsOn(status, resource, node) ? "ok" : "unused"],
+  };
 }
 
-function viewHost(node: NodeStatus, { status, shown, addresses }: PairFacts): HostView {
+/** False where the server is stopped. Its backends are probed all the same. */
+export function runsOn({ resources }: ClusterStatus, server: string, node: string): boolean {
+  const id = withoutNumber(server);
+  return resources.some((one) => withoutNumber(one.id) === id && one.nodes.includes(node));
+}
+
+function viewHost(
+  node: NodeStatus,
+  status: ClusterStatus,
+  shown: readonly ResourceStatus[],
+): HostView {
   const { name, state, isOnline, isStandby, isMaintenance } = node;
   const here = shown.filter(({ nodes }) => nodes.includes(name));
   const isWell = isOnline && !isStandby && !isMaintenance;
@@ -117,7 +143,7 @@ function viewHost(node: NodeStatus, { status, shown, addresses }: PairFacts): Ho
     tone: isWell ? "good" : isOnline || isUnheard(node) ? "warning" : "bad",
     ...viewDuty(node, status),
     isServing: here.some(isAddress) && !lacksServer(status, name),
-    items: here.map((one) => viewItem(one, name, addresses)),
+    items: here.map((one) => viewItem(one, name)),
   };
 }
 
@@ -145,11 +171,7 @@ function isUnheard({ state }: NodeStatus): boolean {
   return state === "held" || state === "UNCLEAN";
 }
 
-function viewItem(
-  one: ResourceStatus,
-  node: string,
-  addresses: ReadonlyMap<string, string>,
-): ItemView {
+function viewItem(one: ResourceStatus, node: string): ItemView {
   const place = one.places.find((each) => each.node === node);
   const role = place?.role ?? one.role;
   const troubles = [
@@ -164,7 +186,7 @@ function viewItem(
   const words = isSettled ? role.replace("Started", "") : role;
   return {
     id: one.id,
-    note: trouble ?? (words === "" ? (addresses.get(one.id) ?? "") : words),
+    note: trouble ?? (words === "" ? (one.address ?? "") : words),
     tone: one.isFailed || one.isBlocked ? "bad" : trouble || !isSettled ? "warning" : "good",
   };
 }

@@ -2,12 +2,7 @@
 
 import { h, type JSX } from "preact";
 import { mergeCauses } from "../../agent/core/inspection/index.ts";
-import {
-  commandOf,
-  type Finding,
-  listAddresses,
-  withoutNumber,
-} from "../../agent/core/model/index.ts";
+import { commandOf, type Finding, withoutNumber } from "../../agent/core/model/index.ts";
 import { groupBy } from "../../base/index.ts";
 import type { TimelineLine } from "../../ctl/render/history/render-timeline.ts";
 import { type HostClock, hostClock, type PairFacts, type PairStatus } from "../live/follow-pair.ts";
@@ -68,6 +63,7 @@ export function renderPage({ pair, task, room }: PageFacts, actions: Actions): J
       ]),
     ]),
     h("section", { class: "card", "aria-labelledby": "timeline" }, [
+      h("span", { class: "quiet lag" }, describeLag(pair, status)),
       h("h2", { id: "timeline" }, "Last 24 hours"),
       pair.timeline === null ? renderReading(pair) : renderTimeline(pair.timeline, clock),
       h("p", { class: "quiet" }, `Times are local to ${status.localNode} (${status.timeZone}).`),
@@ -87,7 +83,7 @@ function renderPair(
 ): JSX.Element {
   return h("section", { class: "card", "aria-labelledby": "pair" }, [
     h("h2", { id: "pair" }, status.clusterName),
-    drawPair(viewPair(status, pair.cib === null ? new Map() : listAddresses(pair.cib)), width),
+    drawPair(viewPair(status), width),
     h("p", { class: "pending", "aria-live": "polite" }, status.pending.join("; ")),
     renderTasks(status, pair, open),
   ]);
@@ -95,6 +91,12 @@ function renderPair(
 
 function renderReading({ problem }: PairFacts): JSX.Element {
   return h("p", { class: "quiet" }, problem === "" ? "Reading…" : problem);
+}
+
+/** Says so while the timeline is behind the first line. */
+function describeLag({ timeline, timelineAsOf, problem }: PairFacts, status: PairStatus): string {
+  if (timeline === null || timelineAsOf === status.eventsKept) return "";
+  return problem === "" ? "Updating…" : `Not up to date: ${problem}`;
 }
 
 function renderLost(time: string, lost: string): JSX.Element {

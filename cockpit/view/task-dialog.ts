@@ -4,10 +4,11 @@ import type { OpenTask, Task } from "../operate/run-task.ts";
 
 const TITLES: Readonly<Record<OpenTask["phase"], string>> = {
   planning: "Checking what it would do…",
+  refused: "This cannot be done now. Nothing was changed.",
   asking: "This would happen:",
   running: "Under way…",
   done: "Done.",
-  refused: "It failed:",
+  failed: "It failed:",
   ended: "The drill was ended, and the pair undoes it.",
 };
 
@@ -40,6 +41,9 @@ export function renderDialog(open: OpenTask, actions: Actions): JSX.Element {
     h("div", { "aria-live": "polite", class: phase }, [
       h("p", {}, title ?? TITLES[phase]),
       text === "" ? null : h("pre", { tabIndex: 0 }, text.trimEnd()),
+      phase === "refused" || phase === "failed"
+        ? h("p", { class: "command" }, "To add an option, run the command in a terminal.")
+        : null,
     ]),
     dangers.map((danger) => h("p", { class: "danger", role: "alert" }, `Warning: ${danger}`)),
     h("div", { class: "buttons" }, listButtons(open, actions)),
@@ -66,6 +70,7 @@ function listButtons({ task, phase, dangers }: OpenTask, actions: Actions): read
       return task.words[0] === "drill" ? [button("End the drill now", actions.stop)] : [];
     case "done":
     case "refused":
+    case "failed":
     case "ended":
       return [button("Close", actions.close)];
   }

@@ -5,10 +5,12 @@ import {
   describeServiceCause,
   describeSubject,
   type WatchedPath,
+  withoutNumber,
 } from "../../agent/core/model/index.ts";
 import { compareText, groupBy } from "../../base/index.ts";
 import type { HostClock, PairFacts, PairStatus } from "../live/follow-pair.ts";
 import { SIGNS, viewClients } from "../picture/view-clients.ts";
+import { runsOn } from "../picture/view-pair.ts";
 
 /** The plot of answers, in pixels. It fits a phone. */
 const PLOT = { minutes: 15, bar: 18, gap: 3, height: 48, label: 16 } as const;
@@ -27,7 +29,12 @@ export function renderWatch(
   const rows = foldRows(watched).map(([name, all]) =>
     h("tr", { key: name }, [
       h("th", { scope: "row" }, breakable(name)),
-      nodes.map((one) => renderCell(all.filter(({ node }) => node === one.name))),
+      nodes.map((one) =>
+        renderCell(
+          all.filter(({ node }) => node === one.name),
+          status,
+        ),
+      ),
     ]),
   );
   const { tone, words } = viewClients(status);
@@ -103,13 +110,31 @@ function drawMinutes(minutes: NonNullable<ClientStatus["minutes"]>): JSX.Element
 }
 
 /** The worst of the answers, such as those for several addresses. */
-function renderCell(paths: readonly WatchedPath[]): JSX.Element {
+function renderCell(paths: readonly WatchedPath[], status: PairStatus): JSX.Element {
   const worst =
     paths.find(({ isFault }) => isFault) ??
     paths.find(({ outcome }) => !["ok", "quiet", "unanswered"].includes(outcome));
   if (paths.length === 0) return h("td", { class: "quiet" }, "not probed");
-  if (worst === undefined) return h("td", { class: "sign good" }, "● works");
+  if (worst === undefined)
+    return renderBackends(paths, status) ?? h("td", { class: "sign good" }, "● works");
   const words = describeServiceCause(worst, worst.node);
   if (worst.isFault) return h("td", { class: "sign bad" }, breakable(`✕\u00a0${words}`));
   return h("td", { class: "quiet" }, breakable(`${words} (not counted)`));
+}
+
+/** A group passes its probe with one backend, and without its server. Null: that is no matter. */
+function renderBackends(paths: readonly WatchedPath[], status: PairStatus): JSX.Element | null {
+  const groups = paths.filter(({ subject }) => subject.kind === "members");
+  const [first] = groups;
+  if (first === undefined) return null;
+  const { node, subject } = first;
+  const server = withoutNumber(subject.resource);
+  if (!runsOn(status, server, node))
+    return h("td", { class: "sign off" }, `${SIGNS.off}\u00a0not in use: ${server} is stopped`);
+  const down = (status.downBackends ?? [])
+    .filter((one) => one.node === node && one.resource === server)
+    .filter(({ name }) => groups.some((one) => name.startsWith(`${one.subject.name}/`)));
+  if (down.length === 0) return null;
+  const names = down.map(({ name }) => name).join(", ");
+  return h("td", { class: "sign warning" }, breakable(`${SIGNS.warning}\u00a0down: ${names}`));
 }
