@@ -63,6 +63,8 @@ export interface FetchOptions {
   readonly isCached?: boolean | undefined;
   /** Only checks that the body flows, up to this size, and keeps none of it. */
   readonly sampleBytes?: number;
+  /** The time after which such a body has flowed for long enough; by default 0.3 s. */
+  readonly sampleMs?: number;
   /** The most that is read of the body; by default 512 KiB. */
   readonly bytesMax?: number;
   /** The method, if `wants` and `form` do not give it. */
@@ -263,7 +265,7 @@ function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page>
       response.on("data", (chunk: Buffer) => {
         size += chunk.length;
         if (sampleBytes === undefined) chunks.push(chunk);
-        else if (performance.now() - headAtMs > FLOWING_MS) answered();
+        else if (performance.now() - headAtMs > (options.sampleMs ?? FLOWING_MS)) answered();
         if (size > (sampleBytes ?? options.bytesMax ?? BODY_MAX_BYTES)) answered();
       });
       if (wants !== undefined || (sampleBytes !== undefined && head.isStream)) answered();

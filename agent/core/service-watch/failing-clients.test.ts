@@ -33,6 +33,8 @@ suite("clients as evidence", () => {
     ["only errors for half a minute", true, served, [30, { errors: 5 }]],
     ["errors beside a monitor's successes", true, served, [40, { errors: 20, good: 1 }]],
     ["errors beside a tenth of successes", false, served, [90, { errors: 10, good: 1 }]],
+    ["errors beside thirty times as many redirects", false, [90, { errors: 1, redirected: 30 }]],
+    ["errors beside as many redirects", true, served, [70, { errors: 5, redirected: 5 }]],
     ["one burst of errors on an idle site", false, [2, { errors: 30 }], [20, {}]],
     ["users give up where requests used to finish", true, served, [10, {}], [50, { cancelled: 5 }]],
     ["hundreds have waited, well within a minute", true, served, [10, {}], [35, { cancelled: 5 }]],
@@ -50,7 +52,7 @@ suite("clients as evidence", () => {
   }
 
   test("the warning has the counts", () => {
-    const { failed, good, seconds } = play([[100, { errors: 2 }]]) ?? {};
-    assert.deepEqual([failed, good, seconds], [120, 0, 60]);
+    const { failed, good, seconds } = play([[100, { errors: 2, redirected: 1 }]]) ?? {};
+    assert.deepEqual([failed, good, seconds], [120, 60, 60]);
   });
 });

@@ -5,7 +5,7 @@
  */
 import type { Instant } from "../../../base/index.ts";
 import type { ResourceId } from "../model/index.ts";
-import { FAILING_CLIENTS, MISSING } from "./thresholds.ts";
+import { FAILING_CLIENTS, MISSING, SHARE } from "./thresholds.ts";
 import type { ProxiedRequests, TrafficSample } from "./traffic.ts";
 
 /** The length of the last window, after which an interval is forgotten. */
@@ -59,7 +59,7 @@ export function addProxied(
     return { ...proxied, cancelled: usuallyFinish ? proxied.cancelled : 0 };
   });
   const fresh = sum(counted);
-  const isEmpty = fresh.good + fresh.errors + fresh.cancelled === 0;
+  const isEmpty = fresh.good + fresh.redirected + fresh.errors + fresh.cancelled === 0;
   const intervals = isEmpty ? earlier : [...earlier, { ...fresh, at: now }];
   const [before, found] = [known?.warning, findFailure(intervals, now)];
   const isCurrent = found && before && now - before.countedAt < RENEWED_MS;
@@ -71,8 +71,10 @@ function findFailure(intervals: ProxiedHistory["intervals"], now: Instant): Fail
     const failedOf = (one: ProxiedRequests) => one.errors + (hasCancelled ? one.cancelled : 0);
     const recent = intervals.filter(({ at }) => now - at < ms);
     const total = sum(recent);
-    const [failed, { good }] = [failedOf(total), total];
-    if (failed < least || FAILING_CLIENTS.timesGood * good >= failed) continue;
+    const [failed, good] = [failedOf(total), total.good + total.redirected];
+    if (failed < least || FAILING_CLIENTS.timesGood * total.good >= failed) continue;
+    // Redirects to a login or to HTTPS go on in an outage, so they excuse only a small share.
+    if (100 * failed < SHARE.large * (failed + good)) continue;
     const times = recent.flatMap((one) => (failedOf(one) > 0 ? one.at : []));
     const isSpread =
       times.length >= FAILING_CLIENTS.moments &&
@@ -82,10 +84,11 @@ function findFailure(intervals: ProxiedHistory["intervals"], now: Instant): Fail
   return null;
 }
 
-function sum(all: readonly ProxiedRequests[]): ProxiedRequests {
-  const total = { good: 0, errors: 0, cancelled: 0 };
-  for (const { good, errors, cancelled } of all) {
+function sum(all: readonly ProxiedRequests[]) {
+  const total = { good: 0, redirected: 0, errors: 0, cancelled: 0 };
+  for (const { good, redirected = 0, errors, cancelled } of all) {
     total.good += good;
+    total.redirected += redirected;
     total.errors += errors;
     total.cancelled += cancelled;
   }

@@ -48,6 +48,7 @@ export {
   SPOOL,
   TIMEOUT,
   TROUBLE,
+  WHOLE_BODY,
   WITNESSES,
   WORKERS,
 } from "./thresholds.ts";

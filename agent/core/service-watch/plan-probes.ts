@@ -33,8 +33,8 @@ const FOLDERS_MAX = 16;
  * served here, when they add little. Null: never.
  */
 export const LANES = {
-  /** The only ones that reach the backends as requests. */
-  page: { batch: 1, ms: 30_000, servedMs: null },
+  /** The only ones that reach the backends as requests. No log shows a page that breaks off. */
+  page: { batch: 1, ms: 30_000, servedMs: 30_000 },
   /** Looks at the disk, which no client or backend notices. */
   folder: { batch: FOLDERS_MAX, ms: 60_000, servedMs: 60_000 },
   members: { batch: 2, ms: 10_000, servedMs: null },

@@ -4,7 +4,7 @@ import { findSilentPrefix, isAllowed, isOnDemand, isRefusing } from "./allowed-r
 import { isToBeCompared, mayWait } from "./page-timeouts.ts";
 import { LANES, type Probe } from "./plan-probes.ts";
 import { measureImpact } from "./probe-replies.ts";
-import { isSafe } from "./probe-trials.ts";
+import { isBodyHarmless, isSafe } from "./probe-trials.ts";
 import {
   change,
   groupKeyOf,
@@ -240,7 +240,7 @@ function send(step: ProberStep, turn: Turn, isClose: boolean, now: Instant): Pro
     now - lossAt < LOSS_MS || context?.hasPeerLoss === true || hasLoss(step.prober, now);
   const how = { isClose, isLossSeen, isHandshake };
   const opened = [...open, { id, key: probe.key, askedAt: now, told: null, ...how }];
-  const hadBody = wantsBody(step.prober, probe);
+  const hadBody = wantsBody(step.prober, probe) || (!isClose && isBodyHarmless(step.prober, turn));
   const wantsWaiting = findSilentPrefix(step.prober, probe) !== undefined;
   const orders = [...step.orders, { id, probe, wantsBody: hadBody, wantsWaiting, ...how }];
   const streak =

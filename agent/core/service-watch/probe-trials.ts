@@ -71,6 +71,12 @@ export function isSafe(prober: Prober, turn: Turn, now: Instant): boolean {
   });
 }
 
+/** True for a page that may be fetched with its body. An untried GET may eject backends. */
+export function isBodyHarmless({ traffic }: Prober, { probe: { means }, wasUsed }: Turn): boolean {
+  if (means.kind !== "page" || means.speaks === "tcp") return false;
+  return !means.canEject || wasUsed || means.isChosen === true || traffic === null;
+}
+
 function canEject({ means }: Probe): boolean {
   return means.kind === "page" && means.canEject === true;
 }

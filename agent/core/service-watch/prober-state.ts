@@ -40,7 +40,7 @@ export interface ProbeOrder {
   readonly isClose: boolean;
   /** True: either host has lost a connection, so lost pings may be more than a router's limit. */
   readonly isLossSeen: boolean;
-  /** True: clients fail or hang, so a page is fetched with its body. */
+  /** True for a page that is fetched with its body: as a routine, or because clients fail. */
   readonly wantsBody: boolean;
   /** True for backends whose prefix has fallen silent: do requests wait for them? */
   readonly wantsWaiting: boolean;

@@ -247,12 +247,12 @@ suite("the probes of a node", () => {
   });
 
   for (const length of [1, 24]) {
-    test(`with ${length} paths a host sends under 5,000 a day, none beside clients`, () => {
+    test(`with ${length} paths a host sends under 5,000 a day, with clients or without`, () => {
       const pages = Array.from({ length }, (_, at) => pageOf(at === 0 ? "/" : `/part${at}/`));
       const countIn = (clients: Clients): number =>
         new Host(contextOf([{ pages }])).run(300_000, clients).pages.length;
       assert.ok((countIn({}) * DAY_MS) / 300_000 < 5000);
-      assert.equal(countIn({ "/": [5, 0] }), 1);
+      assert.equal(countIn({ "/": [5, 0] }), 10);
     });
   }
 
@@ -607,9 +607,21 @@ suite("probes with a body", () => {
   const KEY = "page web http://www/ 80";
   const hasFetched = ({ pages }: Host): boolean => pages.some(({ wantsBody }) => wantsBody);
 
-  test("are sent only while clients of either host fail, and never to an action", () => {
+  test("are a routine beside served clients, so a page that breaks off is found", () => {
+    const host = Object.assign(new Host(contextOf([{}])), { part: { isPathServed: true } });
+    host.run(70_000, { "/": [5, 0] });
+    assert.ok(host.pages.every(({ wantsBody }) => wantsBody));
+    host.detail = BODY_ONLY;
+    host.run(31_000, { "/": [5, 0] }, ({ means }) => (means.kind === "page" ? "cut" : "ok"));
+    assert.equal(host.last("page"), "cut unknown");
+  });
+
+  test("are asked of both hosts only while clients fail, and never for an action", () => {
     const host = new Host(contextOf([{ pages: [pageOf("/"), pageOf("/logout")] }]));
-    assert.equal(hasFetched(host.run(70_000).run(20_000, { "/": [5, 0] })), false);
+    assert.equal(
+      host.run(70_000).run(20_000, { "/": [5, 0] }).prober.report.clients?.bodies,
+      undefined,
+    );
     host.run(2000, { "/": [0, 5], "/logout": [0, 5] });
     assert.deepEqual([hasFetched(host), host.prober.report.clients?.bodies], [true, [KEY]]);
     assert.equal(host.run(30_000, { "/": [5, 0] }).prober.report.clients?.bodies, undefined);

@@ -13,6 +13,7 @@ import {
   SEEN,
 } from "./failing-parts.ts";
 import { isExpectedAtOnce, passesHere } from "./page-timeouts.ts";
+import { isBodyHarmless } from "./probe-trials.ts";
 import { change, LOSS_MS, type Prober, type ProberStep, type Turn } from "./prober-state.ts";
 import { describePart, isHanging } from "./server-parts.ts";
 import { WINDOW } from "./thresholds.ts";
@@ -93,7 +94,8 @@ function describeTimeouts(prober: Prober, now: Instant) {
 function listBodies(prober: Prober, now: Instant): readonly string[] {
   const { traffic, turns, troubledPages } = prober;
   const troubled = traffic === null ? [] : listTroubled(traffic, now);
-  const isWanted = ({ probe, hadBody, failures, wasUsed }: Turn): boolean => {
+  const isWanted = (turn: Turn): boolean => {
+    const { probe, hadBody, failures } = turn;
     const { means, subject, isMain } = probe;
     // A HEAD would pass, and end a fault that is still there.
     if (hadBody && failures > 0) return true;
@@ -101,8 +103,8 @@ function listBodies(prober: Prober, now: Instant): readonly string[] {
     if (isOnDemand(probe) && !troubledPages.includes(probe.key)) return false;
     const total = find(troubled, subject.resource, null);
     if (!(isMain && total) && listParts(troubled, probe).length === 0) return false;
-    if (!means.canEject || wasUsed || means.isChosen) return true;
-    // An untried GET may eject backends. That costs nothing only while no client gets an answer.
+    if (isBodyHarmless(prober, turn)) return true;
+    // Ejected backends cost nothing while no client gets an answer.
     const all = traffic?.watched ?? [];
     return judge(find(all, subject.resource, null)) === "missing" && judge(all[0]) === "served";
   };

@@ -52,9 +52,10 @@ export const OUTAGE = { afterMs: 5000, idleAfterMs: 15_000, idleGapMs: 10_000 } 
 export const DEGRADED = { answers: 5, percent: 5, forMs: 15_000 } as const;
 /**
  * A server's clients fail if one of the `windows` has so many `failed` proxied requests, and more
- * than `timesGood` times its successes. One page view is a burst, so they have to come at this
- * many `moments`, spread over `overMs`. Users also cancel slow pages, so cancelled requests need a
- * longer window than errors, and the whole minute unless they are very many.
+ * than `timesGood` times its pages. Beside redirects they also have to be a large share. One page
+ * view is a burst, so they have to come at this many `moments`, spread over `overMs`. Users also
+ * cancel slow pages, so cancelled requests need a longer window than errors, and the whole minute
+ * unless they are very many.
  */
 export const FAILING_CLIENTS = {
   timesGood: 10,
@@ -163,6 +164,8 @@ export const STUCK = { ms: 1200, times: 5 } as const;
  * within `headMs`.
  */
 export const BODY = { kibibytes: 256, ms: 5000, headMs: 1000 } as const;
+/** Once in `everyMs`, a body is read beyond that: up to so many `mebibytes`, or for `ms`. */
+export const WHOLE_BODY = { everyMs: 300_000, mebibytes: 32, ms: 1500 } as const;
 /**
  * A result is confirmed by this many `probes` in a row over at least `leastMs`. It takes `unseen`
  * for a page at which no client has failed, or to rule out chance, and `stuck` for a server that

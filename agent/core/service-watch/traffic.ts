@@ -64,11 +64,13 @@ export interface Requests extends Count {
 export interface ProxiedRequests {
   /** Answers 2xx and 304. */
   readonly good: number;
+  /** Redirects. They are successes too, which an application may give without its database. */
+  readonly redirected?: number;
   /** Answers 5xx, except those to a single address that was never served. */
   readonly errors: number;
   /** Those among them that went to addresses which were served before. */
   readonly errorsOfServed?: number;
-  /** Requests whose client has given up. */
+  /** Requests whose client has given up, other than long polls. */
   readonly cancelled: number;
 }
 
@@ -103,6 +105,8 @@ export interface Watched {
   readonly meter: Meter;
   /** Its errors that prove nothing, as of the last one. */
   readonly doubted: Meter;
+  /** Its requests that clients have ended, as errors, and as of the last one. */
+  readonly ended: Meter;
   /** The clients that have given up since the last good answer; null: none has. */
   readonly gaveUp: {
     readonly count: number;
@@ -253,7 +257,9 @@ function addServer(
     const gaveUp = meter.goodAt === now ? null : addGaveUp(known.gaveUp, requests, now);
     const doubted =
       unproven > 0 ? addCount(known.doubted, { good: 0, bad: unproven }, now) : known.doubted;
-    const next = { ...known, isBlind, meter, doubted, gaveUp };
+    const ended =
+      abandoned > 0 ? addCount(known.ended, { good: 0, bad: abandoned }, now) : known.ended;
+    const next = { ...known, isBlind, meter, doubted, ended, gaveUp };
     const state = judge(next);
     const hasStopped = !isSurelyMissing(known.meter) && isSurelyMissing(meter);
     // The sign that something breaks must not wait for the backoff of lesser ones.
@@ -419,11 +425,11 @@ function measureCoverage(watched: readonly Watched[], segments: Watched): Traffi
     return good + bad;
   };
   const [opened = 0, ...servers] = watched.filter(({ part }) => part === null).map(recent);
-  // Errors that prove nothing are in no total, and are in the log all the same.
-  const unproven = watched.map(
-    ({ meter, doubted }) => lastMinute(doubted, meter.countedAt - COVERAGE.overMs).bad,
-  );
-  const recorded = [...servers, ...unproven].reduce((sum, count) => sum + count, 0);
+  // Errors that prove nothing and cancelled requests are in no total, and in the log all the same.
+  const others = watched.map(({ part, meter, doubted, ended }) => {
+    return lastMinute(part === null ? ended : doubted, meter.countedAt - COVERAGE.overMs).bad;
+  });
+  const recorded = [...servers, ...others].reduce((sum, count) => sum + count, 0);
   if (opened >= COVERAGE.connections && COVERAGE.part * recorded < opened) {
     return COVERAGE.none * recorded < opened ? "none" : "part";
   }
@@ -586,8 +592,9 @@ function startWatched(
   now: Instant,
 ): Watched {
   const looks = { lookedAt: now - LOOK_GAP.mostMs, gapMs: LOOK_GAP.firstMs, troubleUntilAt: now };
-  const [meter, doubted] = [startMeter(usual, now), startMeter(0, now - WINDOW.pastMs)];
-  return { resource, part, isBlind: resource === "", meter, doubted, gaveUp: null, ...looks };
+  const none = startMeter(0, now - WINDOW.pastMs);
+  const meters = { meter: startMeter(usual, now), doubted: none, ended: none };
+  return { resource, part, isBlind: resource === "", ...meters, gaveUp: null, ...looks };
 }
 
 /** The meter of a part; `name` null: of the whole server. */

@@ -24,6 +24,22 @@ suite("the requests for a page whose clients fail", () => {
     });
   }
 
+  test("a body is read to its end until it has arrived, and then only its beginning", async () => {
+    const { probe, extents } = openProbe([OK, { outcome: "cut" }, OK, OK, OK], 0);
+    for (let turn = 0; turn < 3; turn++) await probe.send(true);
+    assert.deepEqual(extents, ["HEAD", "whole", "HEAD", "whole", "GET"]);
+  });
+
+  test("as a routine, a body that hangs counts only if it has arrived before", async () => {
+    const poll = openProbe([OK, HANGS, OK, OK], 0);
+    for (let turn = 0; turn < 2; turn++)
+      assert.equal((await poll.probe.send(true, true))?.outcome, "ok");
+    assert.equal(poll.sent.join(" "), "HEAD GET HEAD HEAD");
+    const { probe } = openProbe([OK, OK, HANGS, OK], 0);
+    await probe.send(true, true);
+    assert.equal((await probe.send(true, true))?.outcome, "stalled");
+  });
+
   test("under a tight rate limit each probe is one request", async () => {
     const { probe, sent } = openProbe([OK, HANGS, OK], 3000);
     for (const wantsBody of [true, true, false]) await probe.send(wantsBody);
@@ -34,10 +50,12 @@ suite("the requests for a page whose clients fail", () => {
 /** Each wait takes one turn of the event loop, and a request that hangs takes five. */
 function openProbe(replies: readonly PageReply[], spacingMs: number) {
   const sent: string[] = [];
-  const request = async (method: string): Promise<PageReply | null> => {
-    const reply = replies[sent.push(method) - 1] ?? null;
+  const extents: string[] = [];
+  const request = async (extent: string): Promise<PageReply | null> => {
+    extents.push(extent);
+    const reply = replies[sent.push(extent === "HEAD" ? extent : "GET") - 1] ?? null;
     for (let turn = 0; turn < 5 && reply === HANGS; turn++) await nextTurn();
     return reply;
   };
-  return { probe: new BodyProbe(request, spacingMs, () => nextTurn(undefined)), sent };
+  return { probe: new BodyProbe(request, spacingMs, () => nextTurn(undefined)), sent, extents };
 }

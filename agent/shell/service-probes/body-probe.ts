@@ -1,7 +1,7 @@
 /** Chooses between HEAD and GET for the probes of one page, and tells a hanging body from load. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { BODY_ONLY } from "../../core/model/index.ts";
-import { BODY, type Reply } from "../../core/service-watch/index.ts";
+import { BODY, type Reply, WHOLE_BODY } from "../../core/service-watch/index.ts";
 
 /** The result of one request. */
 export interface PageReply extends Reply {
@@ -10,7 +10,10 @@ export interface PageReply extends Reply {
   readonly isStream?: boolean;
 }
 
-type Request = (method: "HEAD" | "GET") => Promise<PageReply | null>;
+/** How much of a page is read. `GET`: the beginning of its body, which is all of most pages. */
+export type Extent = "HEAD" | "GET" | "whole";
+
+type Request = (extent: Extent) => Promise<PageReply | null>;
 
 /**
  * The requests for one page. A GET is sent only where a HEAD has promised an ordinary body. The
@@ -23,6 +26,9 @@ export class BodyProbe {
   #hasBody = false;
   /** True if the last body arrived after it was taken to hang. The next gets the full timeout. */
   #isSlow = false;
+  /** `never`: a routine probe has waited for it in vain, and none has arrived before. */
+  #arrives: "unknown" | "yes" | "never" = "unknown";
+  #wholeDueAtMs = 0;
 
   /** `spacingMs`: the least time between two requests that the page's rate limit allows. */
   constructor(
@@ -35,7 +41,16 @@ export class BodyProbe {
     this.#wait = wait;
   }
 
-  async send(wantsBody: boolean): Promise<PageReply | null> {
+  /** `isRoutine`: nothing suggests a fault, so a body that has never arrived may be a long poll. */
+  async send(wantsBody: boolean, isRoutine = false): Promise<PageReply | null> {
+    const reply = await this.#send(wantsBody && !(isRoutine && this.#arrives === "never"));
+    const isBodyLate = reply?.outcome === "stalled" && reply.detail === BODY_ONLY;
+    if (!isRoutine || !isBodyLate || this.#arrives === "yes") return reply;
+    this.#arrives = "never";
+    return { outcome: "ok", status: 200 };
+  }
+
+  async #send(wantsBody: boolean): Promise<PageReply | null> {
     if (wantsBody && this.#hasBody) return this.#get();
     const head = await this.#request("HEAD");
     this.#hasBody = head?.status === 200 && head.isStream !== true;
@@ -44,8 +59,13 @@ export class BodyProbe {
 
   async #get(): Promise<PageReply | null> {
     const beganMs = performance.now();
-    const get = this.#request("GET").then((reply) => {
-      if (reply?.outcome === "ok") this.#isSlow = performance.now() - beganMs >= BODY.ms;
+    const isWhole = beganMs >= this.#wholeDueAtMs;
+    const get = this.#request(isWhole ? "whole" : "GET").then((reply) => {
+      if (reply?.outcome !== "ok") return reply;
+      this.#isSlow = performance.now() - beganMs >= BODY.ms;
+      this.#arrives = "yes";
+      // A page that breaks off late is read to its end until that works again.
+      if (isWhole) this.#wholeDueAtMs = beganMs + WHOLE_BODY.everyMs;
       return reply;
     });
     // A tight rate limit leaves no room for a second request.

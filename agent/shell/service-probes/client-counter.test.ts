@@ -25,7 +25,8 @@ function play(...lines: readonly string[]) {
   });
   const { bad = 0, parts = [] } = samples.at(-1) ?? {};
   const isUnproven = parts.some(({ unproven }) => unproven);
-  return { counter, verdict: bad > 0 ? "counts" : isUnproven ? "unproven" : "no error" };
+  const cancelled = parts.reduce((sum, { proxied }) => sum + (proxied?.cancelled ?? 0), 0);
+  return { counter, cancelled, verdict: bad > 0 ? "counts" : isUnproven ? "unproven" : "no error" };
 }
 
 suite("an error in the log", () => {
@@ -63,10 +64,20 @@ suite("a cancelled request counts as a failure", () => {
     ["not of one that is mostly refused", 0, "403", "403"],
   ] as const) {
     test(name, () => {
-      const { counter } = play(...before.map((status) => `0 a /app/1 ${status}`));
-      counter.countLine("log", { client: "a", path: "/app/2", status: "499", method: "GET" }, 1);
-      assert.equal(counter.closeInterval().parts[0]?.proxied?.cancelled ?? 0, cancelled);
+      const lines = before.map((status) => `0 a /app/1 ${status}`);
+      assert.equal(play(...lines, "0 a /app/2 499").cancelled, cancelled);
     });
+  }
+});
+
+suite("a long poll that its client has ended is no failure", () => {
+  for (const [name, ...lines] of [
+    ["after one that has finished", "0 a /app/new 200", "1 a /app/new?since=7 499"],
+    ["after a cancelled one, beside another", "0 a /app/1 499", "0 b /app/2 499", "9 a /app/1 499"],
+    ["after the image of a message", "0 a /app/1 200", "0 a /app/a.png 200", "9 a /app/1 499"],
+    ["whose path changes, and is named like one", "0 a /app/poll/1 200", "9 a /app/poll/2 499"],
+  ]) {
+    test(`${name}`, () => assert.equal(play(...lines).cancelled, 0));
   }
 });
 
@@ -114,7 +125,9 @@ test("errors count among the proxied requests if their address was served before
     counter.countLine("log", { client, path, status }, 1);
   }
   const proxied = () => counter.closeInterval().parts.flatMap((one) => one.proxied ?? []);
-  assert.deepEqual(proxied(), [{ good: 1, errors: 1, errorsOfServed: 1, cancelled: 1 }]);
+  assert.deepEqual(proxied(), [
+    { good: 1, redirected: 1, errors: 1, errorsOfServed: 1, cancelled: 1 },
+  ]);
   counter.countLine("log", { client: "bot", path: "/api/5", status: "500" }, 1);
   assert.deepEqual(proxied(), []);
 });

@@ -11,7 +11,13 @@ import {
   type TrafficSample,
 } from "../../core/service-watch/index.ts";
 import { ErrorSpread } from "./error-spread.ts";
-import { isCheapStatus, isStaticBackend, isStaticPath, isSuccess } from "./static-files.ts";
+import {
+  isCheapStatus,
+  isDelivered,
+  isPollPath,
+  isStaticBackend,
+  isStaticPath,
+} from "./static-files.ts";
 
 const LOGS_MAX = 64;
 const CLIENT_MAX_CHARACTERS = 128;
@@ -46,7 +52,7 @@ class Counts {
   unread = 0;
   unproven = 0;
   isPathServed = false;
-  readonly proxied = { good: 0, errors: 0, errorsOfServed: 0, cancelled: 0 };
+  readonly proxied = { good: 0, redirected: 0, errors: 0, errorsOfServed: 0, cancelled: 0 };
 
   add(kind: "good" | "bad", count: number, isCheap: boolean): void {
     this[kind] += count;
@@ -56,9 +62,10 @@ class Counts {
   toRequests(): Requests {
     const { cheap, notFound, abandoned, unread, unproven, isPathServed } = this;
     const whole = (count: number): number => Math.max(0, Math.round(count));
-    const { good, errors, errorsOfServed, cancelled } = this.proxied;
+    const { good, redirected, errors, errorsOfServed, cancelled } = this.proxied;
     const proxied = {
       ...{ good: whole(good), errors: whole(errors), cancelled: whole(cancelled) },
+      ...(redirected > 0 && { redirected: whole(redirected) }),
       ...(errorsOfServed > 0 && { errorsOfServed: whole(errorsOfServed) }),
     };
     return {
@@ -71,7 +78,7 @@ class Counts {
       ...(abandoned > 0 && { abandoned: whole(abandoned) }),
       ...(unread > 0 && { unread: whole(unread) }),
       ...(unproven > 0 && { unproven: whole(unproven) }),
-      ...(proxied.good + proxied.errors + proxied.cancelled > 0 && { proxied }),
+      ...(Object.values(proxied).some((count) => count > 0) && { proxied }),
       ...(isPathServed && { isPathServed }),
     };
   }
@@ -157,7 +164,8 @@ export class ClientCounter {
       if (status === 0 || this.#pages.size > 0 || this.#counts === null) return;
       const part = partOf(this.#server, page);
       this.#tally.add(part, status, -1);
-      if (part !== null && status < 300) this.#tally.partOf(part).proxied.good -= 1;
+      if (part !== null && status < 400)
+        this.#tally.partOf(part).proxied[status < 300 ? "good" : "redirected"] -= 1;
       if (part !== null && status >= 500) this.#tally.partOf(part).proxied.errors -= 1;
       this.#probes.noted += 1;
     };
@@ -186,8 +194,10 @@ export class ClientCounter {
     const isProxied = page?.isPassed === true || page?.group !== undefined;
     if (!(isProxied || (this.#hasOtherBackends && !isStatic))) return;
     const { proxied } = this.#tally.partOf(part);
-    if (isSuccess(status)) proxied.good += weight;
-    if (status === CANCELLED && this.#spread.noteCancelled(client)) proxied.cancelled += weight;
+    if (isDelivered(status)) proxied.good += weight;
+    else if (status >= 300 && status < 400) proxied.redirected += weight;
+    if (status === CANCELLED && this.#spread.noteCancelled(request) && !isPollPath(path))
+      proxied.cancelled += weight;
     if (status < 500) return;
     const wasServed = client !== "" && this.#spread.wasServed(client);
     if (wasServed || verdict === "counts") proxied.errors += weight;
@@ -230,6 +240,7 @@ export class ClientCounter {
       if (isCheap) this.#tally.total.cheap.good += good;
       if (isHttp) part.abandoned += of("cli_abrt", "srv_abrt");
       if (isHttp) part.proxied.good += of("hrsp_2xx");
+      if (isHttp) part.proxied.redirected += of("hrsp_3xx");
       part.proxied.cancelled += aborted;
       if (held.includes(name)) continue;
       this.#tally.add(name, 503, bad, isCheap);

@@ -3,7 +3,7 @@
  * addresses, and checksums of paths, in memory. None of them leaves it.
  */
 import { type ErrorVerdict, judgeError, WITNESSES } from "../../core/service-watch/index.ts";
-import { isSuccess } from "./static-files.ts";
+import { isDelivered } from "./static-files.ts";
 
 /** For pages and for static files each, so that files cannot displace the pages. */
 const PATHS_MAX = 256;
@@ -31,6 +31,8 @@ interface Client {
   wasServed: boolean;
   /** Its redirects and rejections, less its cancelled requests; null: it has had a real answer. */
   turnedAway: number | null;
+  /** The checksum of the last page that it has got or cancelled; null: it got another answer. */
+  lastPage: number | null;
   /** The last time at which a rate limit has let it through. */
   admittedAtMs: number;
 }
@@ -60,17 +62,23 @@ export class ErrorSpread {
     const page = checksumOf(request.page);
     if (request.status < 400) this.#noteSuccess(known, page);
     const verdict = request.status < 500 ? "counts" : this.#judge(request, known.has(page), nowMs);
-    this.#noteClient(request, verdict, nowMs);
+    const client = this.#clients.get(request.client) ?? this.#addClient(request.client);
+    if (!request.isStatic) client.lastPage = isDelivered(request.status) ? page : null;
+    this.#noteClient(client, request, verdict, nowMs);
     return verdict;
   }
 
   /**
-   * Takes a cancelled request. False if its address gets only redirects and rejections, and more of
-   * them than it cancels. That is an impatient crawler at a login, and no user who waits.
+   * Takes a cancelled request, and says whether a user may have given up. That is not so if it has
+   * only repeated the last request of its address, as a long poll does. Nor is it if that address
+   * gets only redirects and rejections, and more than it cancels, like a crawler at a login.
    */
-  noteCancelled(client: string): boolean {
-    const known = this.#clients.get(client);
-    if (client === "" || !known?.turnedAway) return true;
+  noteCancelled({ client, page }: Pick<LoggedRequest, "client" | "page">): boolean {
+    const known = this.#clients.get(client) ?? this.#addClient(client);
+    const { lastPage } = known;
+    known.lastPage = checksumOf(page);
+    if (known.lastPage === lastPage) return false;
+    if (client === "" || !known.turnedAway) return true;
     known.turnedAway -= 1;
     return known.turnedAway === 0;
   }
@@ -112,12 +120,12 @@ export class ErrorSpread {
     return verdict;
   }
 
-  #noteClient({ client, status, spacingMs }: LoggedRequest, verdict: ErrorVerdict, nowMs: number) {
-    const known = this.#clients.get(client) ?? this.#addClient(client);
+  #noteClient(known: Client, request: LoggedRequest, verdict: ErrorVerdict, nowMs: number) {
+    const { client, status, spacingMs } = request;
     const isRejected = verdict === "limited" || (status >= 400 && status < 500);
     if (spacingMs > 0 && status !== 503) known.admittedAtMs = nowMs;
     if (isRejected) known.balance -= 1;
-    if (isSuccess(status)) known.turnedAway = null;
+    if (isDelivered(status)) known.turnedAway = null;
     else if (status < 500 && known.turnedAway !== null) known.turnedAway += 1;
     if (status >= 400) return;
     known.balance += 1;
@@ -131,7 +139,13 @@ export class ErrorSpread {
   #addClient(client: string): Client {
     const [oldest = ""] = this.#clients.keys();
     if (this.#clients.size >= CLIENTS_MAX) this.#clients.delete(oldest);
-    const fresh = { balance: 0, wasServed: false, turnedAway: 0, admittedAtMs: NEVER };
+    const fresh = {
+      balance: 0,
+      wasServed: false,
+      turnedAway: 0,
+      lastPage: null,
+      admittedAtMs: NEVER,
+    };
     this.#clients.set(copy(client), fresh);
     return fresh;
   }

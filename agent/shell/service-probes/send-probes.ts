@@ -25,9 +25,10 @@ import {
   type ProbeOrder,
   type Reply,
   TIMEOUT,
+  WHOLE_BODY,
 } from "../../core/service-watch/index.ts";
 import { isAwaited, isNearLimit } from "./backend-connections.ts";
-import { BodyProbe, type PageReply } from "./body-probe.ts";
+import { BodyProbe, type Extent, type PageReply } from "./body-probe.ts";
 import { NOT_FOUND } from "./client-counter.ts";
 import { type ClientRecords, findExcuse, readVerdict } from "./client-records.ts";
 import { SYN_PROBE_PORTS, type TableCounts } from "./kernel-counts.ts";
@@ -35,6 +36,11 @@ import { probeFolder, WorkerLives } from "./local-faults.ts";
 
 /** The padding fills more than one packet, and is far below the limits of servers. */
 const HEADERS = { "user-agent": "lb-cluster-watch", "x-padding": "x".repeat(1500) };
+const EXTENTS = {
+  HEAD: { wants: "head" },
+  GET: { sampleBytes: BODY.kibibytes * 2 ** 10 },
+  whole: { sampleBytes: WHOLE_BODY.mebibytes * 2 ** 20, sampleMs: WHOLE_BODY.ms },
+} as const;
 /** The server works, and does not like the request. */
 const NOT_IMPLEMENTED: readonly number[] = [501, 505];
 /** Time between two looks at whether a port is open at the peer's own address too. */
@@ -128,11 +134,11 @@ function sendToPage(
 ): Sender {
   const { speaks, ip, port, resource, group = "", connectionsMax } = page;
   let shedAtMs = Number.NEGATIVE_INFINITY;
-  const request = async (method: "HEAD" | "GET"): Promise<PageReply | null> => {
+  const request = async (extent: Extent): Promise<PageReply | null> => {
     const endProbe = around.findRecords(resource)?.beginProbe(page);
     let reply: PageReply | null = null;
     try {
-      reply = await probePage(page, TIMEOUT.pageMs, method);
+      reply = await probePage(page, TIMEOUT.pageMs, extent);
     } finally {
       endProbe?.(reply?.status ?? 0);
     }
@@ -141,11 +147,11 @@ function sendToPage(
     return reply;
   };
   const probe = new BodyProbe(request, page.spacingMs ?? 0);
-  return async ({ wantsBody, isHandshake }) => {
+  return async ({ wantsBody, isClose, isHandshake }) => {
     if (isHandshake) return speaks === "https" ? probeCertificate(page, around) : null;
     const reply: PageReply | null = await (speaks === "tcp"
       ? sendSyn(ip, port)
-      : probe.send(wantsBody));
+      : probe.send(wantsBody, !isClose));
     if (reply === null) return null;
     const { outcome, status = 0 } = reply;
     if (reply.isPlanned) return { outcome: "maintenance" };
@@ -168,16 +174,20 @@ export async function probePage(
   target: Pick<Means<"page">, "ip" | "speaks" | "site" | "path" | "isCached"> &
     Pick<FetchOptions, "agent"> & { readonly port: number },
   timeoutMs: number,
-  method: "HEAD" | "GET" = "HEAD",
+  extent: Extent = "HEAD",
 ): Promise<PageReply | null> {
   const { ip, port, speaks, site, path, agent, isCached } = target;
   const url = `${originOf(ip, { port, isTls: speaks === "https" })}${path}`;
   if (!URL.canParse(url)) return null;
   // The same on both hosts, whose addresses differ.
   const host = site || (isIP(ip) === 6 ? "[::1]" : "127.0.0.1");
-  const wants =
-    method === "HEAD" ? { wants: "head" as const } : { sampleBytes: BODY.kibibytes * 1024 };
-  const how = { host, timeoutMs, connectMs: TIMEOUT.connectMs, headers: HEADERS, ...wants };
+  const how = {
+    host,
+    timeoutMs,
+    connectMs: TIMEOUT.connectMs,
+    headers: HEADERS,
+    ...EXTENTS[extent],
+  };
   const page = await fetchPage(new URL(url), {
     ...how,
     isCached: isCached && site === "",

@@ -1,4 +1,4 @@
-/** Recognizes requests that a server answers without its application. */
+/** Recognizes requests that a server answers without its application, and long polls. */
 
 const EXTENSIONS = new Set(
   `css js mjs map wasm png jpg jpeg gif svg svgz ico webp avif bmp woff woff2 ttf otf eot mp3 mp4
@@ -9,6 +9,7 @@ const [FOLDER, BACKEND] = [
   new RegExp(`^/(?:${WORDS})/`),
   new RegExp(`(?:^|[^a-z])(?:${WORDS})(?![a-z])`, "i"),
 ];
+const POLL = /poll(?:ing)?(?![a-z])|socket\.io|sockjs|comet|signalr|subscribe|\/xhr|\/sync\b/i;
 
 /** True for a path, without its query, that looks like that of a static file. */
 export function isStaticPath(path: string): boolean {
@@ -25,7 +26,12 @@ export function isCheapStatus(status: number): boolean {
   return status === 301 || status === 308 || (status >= 400 && status < 500);
 }
 
-/** True if the client has got what it asked for, which a redirect is not. */
-export function isSuccess(status: number): boolean {
+/** True for a path that is named like that of a long poll. */
+export function isPollPath(path: string): boolean {
+  return POLL.test(path);
+}
+
+/** True if the client has got the page itself, and no redirect. */
+export function isDelivered(status: number): boolean {
   return (status >= 200 && status < 300) || status === 304;
 }

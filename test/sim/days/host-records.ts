@@ -7,6 +7,8 @@ import type { Request } from "./site-world.ts";
 const SEGMENTS_PER_REQUEST = 6;
 /** The sets of the table hold so many addresses. */
 const SOURCES_MAX = 64;
+/** With these endings, a request may have another status than the usual one. */
+const OWN_STATUS: readonly Ending[] = ["answered", "notFound", "redirected"];
 
 type Packet = "arrived" | "answered" | "acknowledged";
 
@@ -60,7 +62,7 @@ export class HostRecords {
   write(request: Omit<Request, "patienceMs">, ending: Ending): void {
     const { client, route, path = route.path, method = "GET", weight = 1 } = request;
     const { status: usual, front = [], back = [] } = HABITS[this.#server][ending];
-    const status = ending === "answered" || ending === "notFound" ? request.status : undefined;
+    const status = OWN_STATUS.includes(ending) ? request.status : undefined;
     if (usual !== undefined) {
       const line = { client, method, path, site: route.site, status: String(status ?? usual) };
       this.lines.push({ line, weight });
