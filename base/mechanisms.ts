@@ -61,6 +61,8 @@ export interface MechanismResult {
   readonly lacks?: readonly string[];
   /** True if its program is not installed. */
   readonly isMissing?: boolean;
+  /** True if the trial has run out of time, as it may on an overloaded host. */
+  readonly isLate?: boolean;
   /** The command that most likely fixes a failure. */
   readonly fix?: string;
 }

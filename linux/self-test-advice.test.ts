@@ -22,4 +22,9 @@ suite("advice for a failed self-test", () => {
       assert.equal(fix?.split("  #")[0], command);
     });
   }
+
+  test("no package helps a trial that has run out of time", () => {
+    const late = { mechanism: "lease", outcome: "fails", problem: "late", isLate: true } as const;
+    assert.equal(withAdvice(late, HOST).fix, undefined);
+  });
 });

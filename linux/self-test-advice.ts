@@ -40,6 +40,7 @@ export function withAdvice(result: MechanismResult, host: AdvisedHost): Mechanis
     const problem = `${program} is not installed`;
     return { ...result, problem, isMissing: true, fix: `${installer} install ${name}` };
   }
+  if (result.isLate) return { ...result, problem: `${output}; the host may be overloaded` };
   if (NOT_PERMITTED.test(output)) return { ...result, problem: `${output}; ${NEEDS_ROOT}` };
   if (NOT_IN_KERNEL.test(output)) return { ...result, fix: fixKernel(result, host) };
   const verb = NOT_IN_PROGRAM.test(output) ? upgrade : "reinstall";

@@ -357,10 +357,11 @@ export function renderAnswer(answer: string): string {
 /** A page or a backend that answers worse than before. */
 export function renderWorse({ code, node, subject, answers = ["", ""] }: DeployStop): string {
   const [before, after] = answers.map(renderAnswer);
+  const doubt = answers[1] === "refused" ? " The server may also have been stopped meanwhile." : "";
   return visibleLine(
     code === "memberDown"
       ? `The new backend ${subject} gives ${node} ${after}.`
-      : `${subject} gave ${before}, and gives ${after} with the new files on ${node}.`,
+      : `${subject} gave ${before}, and gives ${after} with the new files on ${node}.${doubt}`,
   );
 }
 

@@ -24,7 +24,8 @@ async function judge({ run, late }: Trial): Promise<Outcome> {
   const signal = AbortSignal.timeout(TRIAL_MAX_MS);
   const lacks = new Set<string>();
   const problem = await untilAborted(run(signal, lacks).catch(messageOf), signal);
-  if (signal.aborted) return { outcome: "fails", problem: `${late} in ${TRIAL_MAX_MS / 1000} s` };
+  if (signal.aborted)
+    return { outcome: "fails", problem: `${late} in ${TRIAL_MAX_MS / 1000} s`, isLate: true };
   if (problem === null)
     return { outcome: "works", problem: "", ...(lacks.size > 0 && { lacks: [...lacks].sort() }) };
   return { outcome: "fails", problem: oneLine(problem, PROBLEM_MAX_CHARACTERS) };
