@@ -33,6 +33,7 @@ export {
 export { findStarts, type ResourceStart } from "./find-starts.ts";
 export { describeConnections, describeFate, findLostHost } from "./lost-host.ts";
 export { orderEvents } from "./order-events.ts";
+export { isHostPause } from "./paused-observers.ts";
 export { describeRestart } from "./planned-restarts.ts";
 export {
   type AlertFacts,

@@ -9,6 +9,8 @@ export interface News {
   /** The code of its event; `outage` for the end of an outage, `test` for a test. */
   readonly code: string;
   readonly text: string;
+  /** Its subject in a few words, if the text has more than that. */
+  readonly title?: string;
   /** The code of the finding that has begun or ended, if the news is about one. */
   readonly finding?: string;
   /** True for the end of that finding. */

@@ -1,9 +1,11 @@
 /** The title and text that a mail and a webhook share. */
+import { oneLine } from "../../../base/index.ts";
 import type { News, NewsLetter } from "../../core/model/index.ts";
 import { renderLocalTime } from "../clock.ts";
 
 /** News that names no node, or names it itself. */
 const OF_CLIENTS = ["outage", "clientsUnserved"];
+const TITLE_MAX_CHARACTERS = 100;
 
 export interface MessageText {
   readonly title: string;
@@ -18,7 +20,9 @@ export function composeText({ cluster, node, news, joined }: NewsLetter): Messag
   const more =
     joined === 0 ? [] : [`${joined} earlier messages were left out: there were too many.`];
   return {
-    title: `${cluster}: ${main === undefined ? "no news" : sentenceOf(main)}`,
+    title: inOneLine(
+      `${cluster}: ${main === undefined ? "no news" : (main.title ?? sentenceOf(main))}`,
+    ),
     text: [
       ...lines,
       ...more,
@@ -30,6 +34,14 @@ export function composeText({ cluster, node, news, joined }: NewsLetter): Messag
       "",
     ].join("\n"),
   };
+}
+
+/** A longer title ends after its last whole word. The text has all of it. */
+function inOneLine(title: string): string {
+  const characters = [...oneLine(title)];
+  if (characters.length <= TITLE_MAX_CHARACTERS) return characters.join("");
+  const start = characters.slice(0, TITLE_MAX_CHARACTERS - "...".length).join("");
+  return `${start.replace(/[,;:.]? \S{0,30}$/, "")}...`;
 }
 
 function sentenceOf({ node, code, text, finding }: News): string {

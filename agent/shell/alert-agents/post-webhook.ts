@@ -7,7 +7,7 @@ import { type Post, post } from "./post.ts";
 /** Posts JSON; returns the answer, and rejects when the receiver does not take it. */
 export async function postWebhook(letter: NewsLetter): Promise<string> {
   const { cluster, node, news, joined, options, to } = letter;
-  const events = news.map(({ atWallMs, ...rest }) => {
+  const events = news.map(({ atWallMs, title: _, ...rest }) => {
     return { at: new Date(atWallMs).toISOString(), ...rest };
   });
   const { secret, header = "Authorization", proxy } = options;

@@ -24,8 +24,10 @@ export function openMailbox(...always: readonly Edit[]) {
     const present = set({ wallAheadMs: EXAMPLE_NOW_MS - now })(agent);
     const next = stepAlerts(alerts, event, { agent: present, now });
     ({ alerts, wakeAt } = next);
-    for (const { key, finding, isOver } of next.notes)
-      notes.push(`ip2 findingMailed key=${key} finding=${finding} isOver=${isOver}`);
+    for (const { key, finding, summary, isOver } of next.notes) {
+      const fields = `key=${key} finding=${finding} summary=${JSON.stringify(summary)}`;
+      notes.push(`ip2 findingMailed ${fields} isOver=${isOver}`);
+    }
     for (const call of next.calls) {
       if (call.message.kind === "news") news.push(...call.message.news);
       take({ kind: "ended", line: lineOf(call), problem: "" });

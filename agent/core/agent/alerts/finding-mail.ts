@@ -84,16 +84,16 @@ interface Change {
 export function newsOf(finding: Finding, change: Change, localNode: string): SubjectNews {
   const { isOver, atWallMs, othersCount } = change;
   const mail = mailOf(finding);
-  const start = renderFinding(finding);
-  const end = inSentences(
-    `Resolved: ${finding.summary}`,
-    othersCount > 0 ? "Other warnings remain" : "",
-  );
-  const about = { atWallMs, finding: finding.code, isOver, text: isOver ? end : start };
-  if (mail === "alone") {
-    const text = isOver ? end : inSentences(`${localNode} serves no clients`, start);
-    return { ...about, subject: "nodes", code: "takeoverWithheld", node: localNode, text };
-  }
+  const { code, summary } = finding;
+  const idle = mail === "alone" ? `${localNode} serves no clients` : "";
+  const harm = code === "clients-partly-served" ? "Some clients are not served" : idle;
+  const title = [isOver ? "Resolved" : harm, summary].filter((part) => part !== "").join(": ");
+  const text = isOver
+    ? inSentences(title, othersCount > 0 ? "Other warnings remain" : "")
+    : inSentences(idle, renderFinding(finding));
+  const about = { atWallMs, finding: code, isOver, title, text };
+  if (mail === "alone")
+    return { ...about, subject: "nodes", code: "takeoverWithheld", node: localNode };
   const node = finding.node || localNode;
   return mail === "confirmed"
     ? { ...about, subject: "resources", code: "clientsInDoubt", node }

@@ -50,13 +50,18 @@ interface Followed {
   readonly goneAt: Instant | null;
   /** The key under which either node has mailed it; null: it is not mailed, or has ended. */
   readonly mailedAs: string | null;
+  /** Its summary in that message, which the message about its end repeats; "": not known. */
+  readonly mailedSummary: string;
   readonly endCount: number;
 }
+
+const UNMAILED = { mailedAs: null, mailedSummary: "" } as const;
 
 /** The fields of a `findingMailed` event. */
 export interface MailedNote {
   readonly key: string;
   readonly finding: string;
+  readonly summary: string;
   readonly isOver: boolean;
 }
 
@@ -64,7 +69,13 @@ export interface MailedNote {
 export interface FollowedFindings {
   readonly followed: ReadonlyMap<string, Followed>;
   /** What the other node has mailed lately, and has not ended. */
-  readonly heard: ReadonlyMap<string, { readonly code: string; readonly at: Instant }>;
+  readonly heard: ReadonlyMap<string, Heard>;
+}
+
+interface Heard {
+  readonly code: string;
+  readonly summary: string;
+  readonly at: Instant;
 }
 
 /** Nothing is followed yet. */
@@ -125,9 +136,10 @@ export function followFindings(
       ),
     },
     news,
-    notes: noted.map(({ key, followed: { finding, mailedAs }, ended }) => ({
+    notes: noted.map(({ key, followed: { finding, mailedAs, mailedSummary }, ended }) => ({
       key: mailedAs ?? ended ?? key,
       finding: finding.code,
+      summary: mailedSummary,
       isOver: mailedAs === null,
     })),
     wakeAt: earliest(steps.flatMap(({ dueAt }) => dueAt ?? [])),
@@ -153,9 +165,10 @@ function takeNotes(
   const [heard, followed] = [new Map(before.heard), new Map(before.followed)];
   for (const { code, node, atWallMs, fields } of events) {
     if (code !== "findingMailed" || node === status.localNode) continue;
-    const { key = "", finding = "", isOver } = fields;
+    const { key = "", finding = "", summary = "", isOver } = fields;
     if (isOver !== "true") {
-      if (now + wallAheadMs - atWallMs < HEARD_FOR_MS) heard.set(key, { code: finding, at: now });
+      if (now + wallAheadMs - atWallMs < HEARD_FOR_MS)
+        heard.set(key, { code: finding, summary, at: now });
       continue;
     }
     heard.delete(key);
@@ -182,7 +195,7 @@ function observe(known: FollowedFindings["followed"], context: FindingsContext) 
   }
   for (const [key, finding] of present) {
     if (all.has(key) || all.size >= FOLLOWED_MAX || mailDelayOf(finding) === null) continue;
-    all.set(key, { finding, sinceAt: now, goneAt: null, mailedAs: null, endCount: 0 });
+    all.set(key, { finding, sinceAt: now, goneAt: null, ...UNMAILED, endCount: 0 });
   }
   return all;
 }
@@ -196,7 +209,8 @@ function adopt(
 ): Followed {
   if (one.mailedAs !== null) return one;
   const [alike = null] = [...heard].find(([, { code }]) => code === one.finding.code) ?? [];
-  return { ...one, mailedAs: heard.has(key) ? key : isFirst || one.finding.check ? null : alike };
+  const mailedAs = heard.has(key) ? key : isFirst || one.finding.check ? null : alike;
+  return { ...one, mailedAs, mailedSummary: heard.get(mailedAs ?? "")?.summary ?? "" };
 }
 
 interface Surroundings extends FindingsContext {
@@ -232,7 +246,11 @@ function followPresent(
   const waitMs = ended.length < ENDS_OF_A_CHECK_MAX ? delayMs : MAILED_AFTER_MS.later;
   const dueAt = followed.sinceAt + waitMs + (isFirst ? 0 : AFTER_THE_DC_MS);
   if (now < dueAt) return { key, followed, dueAt };
-  return { key, followed: { ...followed, mailedAs: key }, told: cause };
+  return {
+    key,
+    followed: { ...followed, mailedAs: key, mailedSummary: cause.summary },
+    told: cause,
+  };
 }
 
 function followGone(key: string, followed: Followed, { now, isFirst, all }: Surroundings): Step {
@@ -249,7 +267,8 @@ function followGone(key: string, followed: Followed, { now, isFirst, all }: Surr
       other.sinceAt > followed.sinceAt &&
       isWorseForm(other.finding, finding),
   );
-  return isReplaced ? over : { ...over, told: finding };
+  const summary = followed.mailedSummary || finding.summary;
+  return isReplaced ? over : { ...over, told: { ...finding, summary } };
 }
 
 /**
@@ -266,5 +285,5 @@ function isWorseForm(next: Finding, before: Finding): boolean {
 }
 
 function end(one: Followed, now: Instant): Followed {
-  return { ...one, sinceAt: now, mailedAs: null, endCount: one.endCount + 1 };
+  return { ...one, sinceAt: now, ...UNMAILED, endCount: one.endCount + 1 };
 }

@@ -12,12 +12,14 @@ import {
   type MailedNote,
   NO_FINDINGS,
 } from "./follow-findings.ts";
+import { awaitPeerNews, awaitTakeover, type HeldNews } from "./follow-loss.ts";
 import { type FollowedOutage, followOutage, type OutageContext } from "./follow-outage.ts";
 import { type FollowedRestart, followRestart } from "./follow-restart.ts";
 import {
   describeLength,
   findEndedOutages,
   inOrder,
+  isOfOutage,
   readNews,
   type SubjectNews,
   tellOutages,
@@ -37,6 +39,9 @@ export interface NewsState {
   readonly outage: FollowedOutage | null;
   /** Outages that began before this time are covered by the message about the last one's end. */
   readonly reportedUntilWallMs: number;
+  /** News that waits for the end of a takeover, and for the peer's events after an absence. */
+  readonly takeover: HeldNews | null;
+  readonly absence: HeldNews | null;
   readonly restart: FollowedRestart | null;
   readonly findings: FollowedFindings;
   /** When there may be news without an event; null: never. */
@@ -49,6 +54,8 @@ export const NO_NEWS: NewsState = {
   settled: [],
   outage: null,
   reportedUntilWallMs: Number.MIN_SAFE_INTEGER,
+  takeover: null,
+  absence: null,
   restart: null,
   findings: NO_FINDINGS,
   wakeAt: null,
@@ -75,10 +82,13 @@ export function gatherNews(
       ? { outages: [], settled: before.settled }
       : findEndedOutages(agent, { ...before, recent }, status.resources);
   const unreported = outages.filter(({ fromWallMs }) => fromWallMs > before.reportedUntilWallMs);
-  const all = [
+  const read = [
     ...events.flatMap((event) => readNews(agent, event, { recent, status })),
     ...(events.length === 0 ? [] : tellReturn(agent, { before: before.recent, recent })),
   ];
+  const own = events.filter(({ node }) => node === local.name);
+  const absence = awaitPeerNews(before.absence, read, { agent, own, recent, now });
+  const all = absence.news;
   const context = contextOf(agent, { status, recent }, now);
   const { outage, news, wakeAt } = followOutage(
     before.outage,
@@ -89,12 +99,12 @@ export function gatherNews(
     before.restart,
     all.filter((one) => one.node === local.name && !isOfResources(one)),
     {
-      ...{ own: events.filter(({ node }) => node === local.name), recent, peer: peer.name, now },
+      ...{ own, recent, peer: peer.name, now },
       isAwaited: agent.peerFacts?.stance === "keeps",
-      isOutageTold: news.some(({ code }) => code === "outage" || code === "clientsUnserved"),
+      isOutageTold: news.some(isOfOutage),
     },
   );
-  const { restart } = ofNodes;
+  const takeover = awaitTakeover(before.takeover, [...ofNodes.news, ...news], { own, now });
   const { rating, role, wallAheadMs } = context;
   const isOutage = rating.level === "not-served" || (outage?.reported ?? null) !== null;
   const ofFindings = followFindings(before.findings, events, {
@@ -104,18 +114,16 @@ export function gatherNews(
   const servedAt = outage === null && before.outage?.reported ? before.outage.servedAt : null;
   const reportedUntilWallMs =
     servedAt === null ? before.reportedUntilWallMs : servedAt + agent.wallAheadMs;
-  const dues = [wakeAt ?? [], restart?.dueAt ?? [], ofFindings.wakeAt ?? []].flat();
+  const waits = { takeover: takeover.waiting, absence: absence.waiting, restart: ofNodes.restart };
+  const dues = [
+    wakeAt,
+    ofFindings.wakeAt,
+    ...Object.values(waits).map((one) => one?.dueAt ?? null),
+  ];
+  const followed = { outage, ...waits, findings: ofFindings.findings };
   return {
-    state: {
-      recent,
-      settled,
-      outage,
-      reportedUntilWallMs,
-      restart,
-      findings: ofFindings.findings,
-      wakeAt: earliest(dues),
-    },
-    news: [...ofNodes.news, ...news, ...ofFindings.news],
+    state: { recent, settled, reportedUntilWallMs, ...followed, wakeAt: earliest(dues) },
+    news: [...takeover.news, ...ofFindings.news],
     notes: ofFindings.notes,
   };
 }

@@ -110,7 +110,7 @@ export function tellReturn(
   const meeting = recent.findLast((one) => one.node === local.name && one.code === "ringChanged");
   if (meeting === undefined || findDrill(recent, meeting.atWallMs) !== null) return [];
   const { atWallMs, node, code } = meeting;
-  const clauses = [wordsOf(meeting), describeFate(lost), describeConnections(lost, atWallMs)];
+  const clauses = [describeFate(lost), describeConnections(lost, atWallMs), wordsOf(meeting)];
   const text = clauses.filter((one) => one !== null).join("; ");
   return [{ subject: "nodes", atWallMs, node, code, text }];
 }
@@ -179,6 +179,11 @@ export function findEndedOutages(
       .filter((outage) => isSettled(outage) || causes.has(outage))
       .map(({ endedBy }) => endedBy ?? ""),
   };
+}
+
+/** True for the start or the end of an outage. */
+export function isOfOutage({ code }: News): boolean {
+  return code === "clientsUnserved" || code === "outage";
 }
 
 /** The events of both nodes as one sequence. */

@@ -250,8 +250,28 @@ suite("news for people", () => {
     for (const line of [...events, "2030 ip2 transitionFinished"]) node.happen([line], 2100);
     assert.deepEqual(
       textsOf(node.calls).filter((text) => text.includes("see each other")),
-      ["ip1 and ip2 see each other; ip2 was paused for 2.5 s; its 7 open connections were kept"],
+      ["ip2 was paused for 2.5 s; its 7 open connections were kept; ip1 and ip2 see each other"],
     );
+  });
+
+  const GIVEN_UP = [
+    "2000 ip1 paused gapMs=2300 isAgentAlone=false",
+    "2001 ip1 ringChanged ring=1.3 members=ip1 reason=peerTimedOut peer=ip2",
+  ];
+  const LOST_THERE = "1900 ip2 ringChanged ring=2.3 members=ip2 reason=tokenLost peer=ip1";
+  test("a node that was paused leaves the news of that to its peer", () => {
+    const node = open([MAIL], () => "", { dc: "ip2" });
+    node.happen([...GIVEN_UP, `2020 ip1 ${JOINED}`], 2020);
+    node.happen([LOST_THERE, `2020 ip2 ${JOINED}`], 3000);
+    node.pass(200_000);
+    assert.deepEqual(node.calls, []);
+  });
+
+  test("it sends that news itself if the peer stays away", () => {
+    const node = open([MAIL]);
+    node.happen(GIVEN_UP, 2020);
+    node.pass(17_020);
+    assert.deepEqual(textsOf(node.calls), ["ip2 lost contact with ip1"]);
   });
 
   for (const [bootedMsAgo, count] of [

@@ -26,7 +26,7 @@ import {
 import type { AgentState } from "../state/agent-state.ts";
 import type { MailedNote } from "./follow-findings.ts";
 import { gatherNews, type NewsState, NO_NEWS } from "./gather-news.ts";
-import type { SubjectNews } from "./read-news.ts";
+import { isOfOutage, type SubjectNews } from "./read-news.ts";
 
 /** Calls that run at once, of all recipients together. */
 const CALLS_MAX = 4;
@@ -232,10 +232,6 @@ function keepNewest<Item>(all: readonly Item[], isImportant: (item: Item) => boo
 
 function newsIn(messages: readonly AlertMessage[]): readonly News[] {
   return messages.flatMap((message) => (message.kind === "news" ? message.news : []));
-}
-
-function isOfOutage({ code }: News): boolean {
-  return code === "clientsUnserved" || code === "outage";
 }
 
 function isOfPart({ code, finding }: News): boolean {
