@@ -35,6 +35,8 @@ export interface Obstacle {
   readonly remedy: string;
   /** True: the cause is outside the hosts, and clients meet it whichever of them serves. */
   readonly isShared?: boolean;
+  /** True: clients lose something in every move, such as their sessions. */
+  readonly isCostOfMove?: boolean;
   /** True: the remedy shows more, and fixes nothing. */
   readonly onlyShows?: boolean;
   /** The problem without the advice in it, if it has any. */

@@ -34,6 +34,7 @@ import {
   nextDeadline,
   nextJudgement,
   stepMembership,
+  timeoutInForceMs,
   tokenOverdueAt,
   viewEcho,
   viewHoldingBack,
@@ -356,6 +357,10 @@ export class HeartbeatDriver {
     const isPeerHeard = state.memberIds.length > 1 && !state.isSuspected;
     if (isPeerHeard !== this.#guard.isPeerHeard) {
       this.#stepGuard({ kind: "hearingChanged", isPeerHeard });
+    }
+    const isWaitExtended = timeoutInForceMs(state) > settings.tokenTimeoutMs;
+    if (isWaitExtended !== this.#guard.isWaitExtended) {
+      this.#stepGuard({ kind: "waitChanged", isWaitExtended });
     }
     const isPeerLate = this.#ports.now() >= (tokenOverdueAt(state) ?? 0);
     if (isPeerLate !== this.#guard.owning.isPeerLate) {

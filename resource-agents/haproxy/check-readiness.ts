@@ -68,9 +68,7 @@ export async function checkHaproxyReadiness(
     ...(await checkFolders(written)),
     ...(unit === null ? [] : [unit]),
     ...checkLocalPeer(config, settings.options),
-    ...config.unsharedTables.map((name) =>
-      warns(`stick-table of "${name}": has no peers, so clients lose their backend at a failover`),
-    ),
+    ...config.unsharedTables.map((name) => losesTables(`stick-table of "${name}": has no peers`)),
   ];
 }
 
@@ -84,11 +82,15 @@ export function checkLocalPeer(
   return [...peers]
     .filter(([, names]) => names.length > 0 && !names.includes(own))
     .map(([section, names]) =>
-      warns(
+      losesTables(
         `peers "${section}": this host is called ${own}, expected ${names.join(" or ")}. ` +
-          "Its stick tables are not shared, so clients lose their backend at a failover",
+          "Its stick tables are not shared",
       ),
     );
+}
+
+function losesTables(cause: string): Obstacle {
+  return warns(`${cause}, so clients lose their backend at a failover`, "", { isCostOfMove: true });
 }
 
 async function checkConfig(server: HaproxyServer): Promise<Obstacle[]> {

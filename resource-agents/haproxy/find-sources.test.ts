@@ -37,6 +37,6 @@ suite("the source addresses of HAProxy", () => {
 test("an HAProxy that its peers section does not list gets a warning", () => {
   const peers = new Map([["both", ["a.example", "b.example"]]]);
   const count = (name: string | null, ...options: string[]) =>
-    checkLocalPeer({ peers, global: () => name }, options).length;
+    checkLocalPeer({ peers, global: () => name }, options).filter((one) => one.isCostOfMove).length;
   assert.deepEqual([count("a"), count("a.example"), count("a", "-L", "b.example")], [1, 0, 0]);
 });

@@ -3,9 +3,17 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { type Change, PROFILE_TOKEN_MS } from "../../agent/core/model/index.ts";
-import { INTERRUPTIONS, type Interruption, interruptActiveHost } from "./faults/single-faults.ts";
+import {
+  finishDrains,
+  INTERRUPTIONS,
+  type Interruption,
+  interruptActiveHost,
+  interruptHost,
+  PAUSES,
+} from "./faults/single-faults.ts";
 import { ask, WARM, WARM_UNIT } from "./faults/workload.ts";
 import { CALM_MS, findOwner, listOwners, settleGuests } from "./guest-pair.ts";
+import { playNight } from "./nights.ts";
 import type { Simulation } from "./simulation.ts";
 import type { Host } from "./world/host.ts";
 import { otherSide } from "./world/network.ts";
@@ -16,9 +24,8 @@ function change(sim: Simulation, ...changes: readonly Change[]): void {
 }
 
 function endDrains(sim: Simulation): void {
-  for (const { drains } of sim.hosts) drains.connections = 0;
-  sim.runMs(CALM_MS + 1000);
-  for (const { drains } of sim.hosts) drains.connections = 1;
+  finishDrains(sim);
+  sim.runMs(CALM_MS);
 }
 
 function standbyOf(sim: Simulation): Host {
@@ -107,10 +114,44 @@ suite("an early takeover", () => {
     const owner = findOwner(sim);
     interruptActiveHost(sim, INTERRUPTIONS.pause, { forMs: 2000, mustSurvive: true });
     assert.deepEqual(obstaclesOf(sim), ["draining", "draining"]);
-    sim.openConnections.begin(owner, { mustSurvive: true });
     sim.crash(otherSide(owner.side));
+    sim.openConnections.begin({ mustSurvive: true });
     sim.runMs(5000);
     assert.equal(findOwner(sim), owner);
+  });
+
+  test("during that drain, a crashed owner is replaced after 3.1 s, and later early again", () => {
+    const sim = settleGuests("nothing");
+    interruptActiveHost(sim, INTERRUPTIONS.pause, { forMs: 2000, mustSurvive: true });
+    const { side } = findOwner(sim);
+    const { takenMs } = crashOwner(sim);
+    assert.ok(takenMs >= 3000 && takenMs < 3200, `taken over after ${takenMs} ms`);
+    sim.boot(side);
+    sim.runMs(40_000);
+    assert.ok(crashOwner(sim).takenMs < 1600);
+  });
+
+  test("a drain that a long pause of its host has ended is no obstacle", () => {
+    const sim = settleGuests("nothing");
+    interruptActiveHost(sim, INTERRUPTIONS.pause, { forMs: 2000, mustSurvive: true });
+    const long = { interrupt: INTERRUPTIONS.pause, forMs: 5000, thenMs: 20_000 };
+    interruptHost(sim, standbyOf(sim), { ...long, mustSurvive: false });
+    assert.match(sim.openConnections.loss ?? "", /resets them/);
+    assert.deepEqual(obstaclesOf(sim), ["", ""]);
+  });
+
+  test("where a move costs clients something, a pause of 2.5 s moves nothing", () => {
+    const sim = settleGuests("nothing");
+    const owner = findOwner(sim);
+    for (const { troubles } of sim.hosts) troubles.set("copy sessions", "fails");
+    sim.runMs(35_000);
+    assert.deepEqual(obstaclesOf(sim), ["costly", "costly"]);
+    for (const interrupt of [...PAUSES, INTERRUPTIONS["switch port"]]) {
+      awaitToken(sim);
+      sim.runMs(415);
+      interruptActiveHost(sim, interrupt, { forMs: 2500, mustSurvive: true });
+      assert.equal(findOwner(sim), owner);
+    }
   });
 
   test("an owner that cannot send releases the address before the standby adds it", () => {
@@ -126,6 +167,12 @@ suite("an early takeover", () => {
       assert.deepEqual(listOwners(sim), [standby.side]);
     }
   });
+});
+
+suite("a night with six pauses loses no connection, and sends two mails for each at most", () => {
+  for (const seed of [1, 2, 3, 4, 5, 6]) {
+    test(`night ${seed}`, () => assert.ok(playNight({ seed, onLine: null }) > 0));
+  }
 });
 
 suite("the whole token timeout stands", () => {

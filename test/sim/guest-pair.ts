@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { GUEST_MS, PROFILE_TOKEN_MS } from "../../agent/core/model/index.ts";
 import { ask, FENCE_DEVICE, FIRST_CHANGES, type Layout, WARM } from "./faults/workload.ts";
-import { Simulation, TWO_NODE } from "./simulation.ts";
+import { Simulation, type SimulationOptions, TWO_NODE } from "./simulation.ts";
 import type { Host } from "./world/host.ts";
 import type { Side } from "./world/network.ts";
 
@@ -16,16 +16,17 @@ export function settleGuests(
   protection: Protection,
   layout: Layout = WARM,
   tokenTimeoutMs: number = PROFILE_TOKEN_MS.guest,
+  { seed, onLine }: Pick<SimulationOptions, "seed" | "onLine"> = { seed: 1, onLine: null },
 ): Simulation {
   const hasLongLeases = protection === "long leases";
   const sim = new Simulation({
-    seed: 1,
+    seed,
     tokenTimeoutMs,
     quorum: { ...TWO_NODE, aloneAfterMs: GUEST_MS.aloneAfter },
     witness: protection === "a witness" ? "etcd" : null,
     habits: { driftsPpm: [0, 0], endsLifetimesLate: false, hasLongLeases },
     isSupervised: true,
-    onLine: null,
+    onLine,
   });
   for (const { side } of sim.hosts) sim.startNode(side);
   sim.runMs(3000);

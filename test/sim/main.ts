@@ -13,6 +13,8 @@ import { DEFECTS } from "./defects.ts";
 import { DENSE_SEED_FIRST } from "./faults/protection.ts";
 import { bundleSimulator, type DefectResult, findDefect, SeedRunner } from "./find-defects.ts";
 import { renderCounts } from "./judge/tally.ts";
+import { Violation } from "./judge/violation.ts";
+import { playNight } from "./nights.ts";
 import { FOCUSES, RunFailure, type RunResult, runSeed } from "./random-run.ts";
 import { renderReport, reportBatch } from "./report.ts";
 import { runCutSearch, runSearch } from "./run-search.ts";
@@ -25,6 +27,7 @@ interface Options {
   readonly seed?: number;
   readonly seeds?: readonly [number, number];
   readonly days?: readonly [number, number];
+  readonly nights?: readonly [number, number];
   readonly withFault?: boolean;
   readonly plain?: boolean;
   readonly commit?: string;
@@ -53,6 +56,7 @@ async function main(): Promise<void> {
     .option("--seed <n>", "repeat one run and print the hash of its trace", wholeNumber)
     .option("--seeds <a-b>", "run these seeds", seedRange)
     .option("--days <a-b>", "play these generated days of healthy sites", seedRange)
+    .option("--nights <a-b>", "play these nights, each with six pauses of either host", seedRange)
     .option("--with-fault", "with --days: each of them has one real fault")
     .option("--plain", "with --days: no logins, gateways, ids or requests with effects")
     .addOption(
@@ -108,6 +112,7 @@ async function main(): Promise<void> {
     );
   const options: Options = program.parse().opts();
   if (options.days !== undefined) return runDays(options.days, options);
+  if (options.nights !== undefined) return runNights(options.nights, options);
   if (options.seed !== undefined) return repeat(options.seed, options);
   if (options.search !== undefined || options.cuts !== undefined) return search(options);
   if (options.defects === undefined) await runMany(options);
@@ -131,6 +136,22 @@ async function runDays(seeds: readonly [number, number], options: Options): Prom
   console.log(
     [`\nwith ${against}:`, ...renderDays(others), ...compareCures(reports, others)].join("\n"),
   );
+}
+
+/** Prints the nights that break a rule, and the counts of all. */
+function runNights([first, last]: readonly [number, number], { trace }: Options): void {
+  let [mails, broken] = [0, 0];
+  for (let seed = first; seed <= last; seed++) {
+    try {
+      mails += playNight({ seed, onLine: trace ? console.log : null });
+    } catch (error) {
+      if (!(error instanceof Violation)) throw error;
+      console.log(`night ${seed}: ${error.message}`);
+      broken += 1;
+    }
+  }
+  console.log(`${last - first + 1} nights, ${broken} broke a rule; the others sent ${mails} mails`);
+  if (broken > 0) process.exitCode = 1;
 }
 
 /** Prints the sequences that break a rule, as scenarios. */

@@ -30,11 +30,13 @@ import { hasServiceFaults, hasSilentFaults, SERVES_BADLY } from "./faults/servic
 import {
   breakActiveHost,
   disturbStandby,
+  finishDrains,
   INTERRUPTIONS,
-  interruptActiveHost,
+  interruptInSeries,
   LAST_FAULTS,
   loseActiveAgent,
   outwaitRetries,
+  PAUSES,
   strikeActiveHost,
 } from "./faults/single-faults.ts";
 import { beginWitnessFault } from "./faults/witness-faults.ts";
@@ -240,16 +242,19 @@ class RandomRun {
     return this.#result();
   }
 
-  /** Whether or not the pair takes over early, it loses nothing in a pause of up to 1.5 s. */
+  /** Any pair loses nothing in pauses of up to 1.5 s. One that can take over early bears 2.5 s. */
   #interruptRepairedPair(): void {
     const { sim } = this;
     if (!sim.network.path.hasArp) return;
     const dice = new Dice(this.#settings.seed, "interruption");
-    const { "pulled cable": _cable, pause, ...others } = INTERRUPTIONS;
-    const interrupt = dice.pick([pause, ...Object.values(others)]);
+    const isPlain = this.#protection === "nothing" && sim.config.watchdog === undefined;
+    const hasShortDrain = sim.hosts[0].disk.content.cib?.properties["drain-timeout"] !== undefined;
+    const mostMs = this.#layout === WARM && isPlain && !hasShortDrain ? 2500 : 1500;
     outwaitRetries(sim);
-    interruptActiveHost(sim, interrupt, { forMs: dice.between(900, 1500), mustSurvive: true });
-    this.#awaitStable("after a short pause", false);
+    // A drain from before might reach its limit.
+    finishDrains(sim);
+    interruptInSeries(sim, dice, { kinds: [...PAUSES, INTERRUPTIONS["switch port"]], mostMs });
+    this.#awaitStable("after short pauses", false);
   }
 
   /** Hosts serve badly, and nothing else happens. */

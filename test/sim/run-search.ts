@@ -40,7 +40,7 @@ export async function runSearch(
   const sum = { played: 0, broken, cpuMs: 0 };
   try {
     for (let length = 1; length <= lengthMax && sum.broken.length === 0; length++) {
-      const count = countScenarios({ length, everySetting, only });
+      const count = countScenarios({ length, everySetting, only, network, token });
       let from = 0;
       const work = async (child: (typeof children)[number]): Promise<void> => {
         while (from < count && sum.broken.length < BROKEN_MAX) {

@@ -9,6 +9,12 @@ import type { ApiRequest, Change } from "../../agent/core/model/index.ts";
 import { PATH_NAMES } from "../../base/index.ts";
 import { tearDisk } from "./faults/process-faults.ts";
 import {
+  finishDrains,
+  INTERRUPTIONS,
+  interruptHost,
+  PAUSES_APART_MS,
+} from "./faults/single-faults.ts";
+import {
   ask,
   CLONES,
   FENCE_DEVICE,
@@ -68,6 +74,15 @@ const COMMANDS: readonly Command[] = [
     run: (sim, [node]) => sim.pause(sideOf(node), true),
   },
   { form: /^resume (a|b)$/, run: (sim, [node]) => sim.resume(sideOf(node)) },
+  {
+    form: /^pause (a|b) for (\d+) ms, which loses no connection$/,
+    run: (sim, [node, ms]) => {
+      const times = { forMs: Number(ms), thenMs: PAUSES_APART_MS - Number(ms) };
+      const blip = { interrupt: INTERRUPTIONS.pause, ...times, mustSurvive: true };
+      interruptHost(sim, sim.hosts[sideOf(node)], blip);
+    },
+  },
+  { form: /^the clients of the drain finish$/, run: finishDrains },
   { form: /^cut heartbeat$/, run: (sim) => bothWays((side) => sim.cutTokens(side, 1)) },
   { form: /^heal heartbeat$/, run: (sim) => bothWays((side) => sim.cutTokens(side, -1)) },
   {

@@ -104,6 +104,15 @@ const LASTS_MS = 4000;
 /** A watchdog is waited for, or a node that starts alone waits, before the first of them ends. */
 const SETTLES_MS = { usual: 8000, withWatchdogs: 15_000 };
 
+/** The events of a night with backups. They have sequences of their own, on a pair of guests. */
+const NIGHT_EVENTS: readonly (readonly string[])[] = [
+  ...["a", "b"].flatMap((host) => [
+    ...[1200, 1800, 2500].map((ms) => [`pause ${host} for ${ms} ms, which loses no connection`]),
+    [`ask a: move ip to ${host}`, "run 3 s", "ask a: clear ip", "run 1 s"],
+  ]),
+  ["the clients of the drain finish"],
+];
+
 /** A part of the search, for one worker. */
 export interface SearchOrder {
   /** Number of events, and the places in the list of all such scenarios. */
@@ -138,19 +147,39 @@ export function searchPart(order: SearchOrder): readonly string[] {
 /** The texts of the scenarios of a part. */
 export function listScenarios(order: SearchOrder): readonly string[] {
   const { from, to, network, token = 1000 } = order;
-  return listCases(order)
+  const render = ([sequence, setting]: readonly [Sequence, Setting]): string => {
+    const plain = renderScenario(sequence, setting, token);
+    return network === undefined ? plain : plain.replace("\n", `\n> network ${network}\n`);
+  };
+  return [...listNights(order), ...listCases(order)]
     .slice(from, to)
-    .map(([sequence, setting]) => {
-      const plain = renderScenario(sequence, setting, token);
-      return network === undefined ? plain : plain.replace("\n", `\n> network ${network}\n`);
-    });
+    .map((one) => (typeof one === "string" ? one : render(one)));
 }
 
-type Scope = Pick<SearchOrder, "length" | "everySetting" | "only">;
+type Scope = Omit<SearchOrder, "from" | "to">;
 
 /** Number of scenarios with so many events. */
 export function countScenarios(scope: Scope): number {
-  return listCases(scope).length;
+  return listNights(scope).length + listCases(scope).length;
+}
+
+/** They have a timeout and a network of their own, so a search for others leaves them out. */
+function listNights({ length, only = "", network, token }: Scope): readonly string[] {
+  if (network !== undefined || token !== undefined) return [];
+  const wanted = NIGHT_EVENTS.filter((event) => new RegExp(only).test(event.join()));
+  const extend = (all: readonly (readonly string[])[]) =>
+    all.flatMap((steps) => wanted.map((event) => [...steps, ...event]));
+  let sequences: readonly (readonly string[])[] = [[]];
+  for (let count = 0; count < length; count++) sequences = extend(sequences);
+  return sequences.map((steps) =>
+    renderCommands([
+      "cluster of token 2100 ms, supervised",
+      // Each host checks the new resources within 30 s.
+      ...["start a", "start b", "run 3 s", "create warm on a", "run 31 s"],
+      ...steps,
+      "recover with ip, copy",
+    ]),
+  );
 }
 
 function listCases({
@@ -228,5 +257,9 @@ function renderScenario(sequence: Sequence, setting: Setting, tokenMs: number): 
     `recover with ${resources}`,
   ];
   const server = layout === "warm" ? "copy" : "web";
-  return commands.map((command) => `> ${command.replace("SERVER", server)}\n`).join("");
+  return renderCommands(commands.map((command) => command.replace("SERVER", server)));
+}
+
+function renderCommands(commands: readonly string[]): string {
+  return commands.map((command) => `> ${command}\n`).join("");
 }

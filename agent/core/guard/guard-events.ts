@@ -50,6 +50,7 @@ export type GuardEvent =
    * `isPeerHeard` is true while the peer is a ring member whose heartbeat tokens arrive in time.
    */
   | { readonly kind: "hearingChanged"; readonly isPeerHeard: boolean }
+  | { readonly kind: "waitChanged"; readonly isWaitExtended: boolean }
   /**
    * The peer has echoed the token that this node sent at `sentAt`. The peer claims no takeover, and
    * has no addresses other than `holds`.

@@ -2,6 +2,7 @@
 import { type Instant, readPeak } from "../../../base/index.ts";
 import {
   type AddressPlace,
+  GUEST_MS,
   isUnheardRank,
   type LeaseRequest,
   leaseLifetimeSec,
@@ -29,8 +30,13 @@ export function isUnverified({ fallback }: Guard, { place, lease }: Holding): bo
 }
 
 /** The usual time for which the kernel keeps an address after it was added or renewed. */
-export function lifetimeMs({ settings }: Guard): number {
-  return leaseLifetimeSec(settings.tokenTimeoutMs) * 1000;
+export function lifetimeMs(state: Guard): number {
+  return leaseLifetimeSec(state.settings.tokenTimeoutMs) * 1000 + extensionMs(state);
+}
+
+/** The part of that time that the extended wait adds. The margin and its ages leave it out. */
+export function extensionMs({ isWaitExtended }: Guard): number {
+  return isWaitExtended ? GUEST_MS.extendedLease : 0;
 }
 
 /**
@@ -39,7 +45,7 @@ export function lifetimeMs({ settings }: Guard): number {
  */
 export function leaseMarginMs(state: Guard, now: Instant): number | null {
   const ageMs = readPeak(state.renewedAges, now);
-  return ageMs === 0 ? null : lifetimeMs(state) - ageMs;
+  return ageMs === 0 ? null : lifetimeMs(state) - extensionMs(state) - ageMs;
 }
 
 /** All addresses that may be on this host, including those that are being added or removed. */

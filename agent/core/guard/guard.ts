@@ -35,6 +35,8 @@ export interface Guard {
   readonly ring: RingId | null;
   /** True while the peer is a ring member whose heartbeat tokens arrive in time. */
   readonly isPeerHeard: boolean;
+  /** True while the peer waits out a longer pause, which the leases have to outlast. */
+  readonly isWaitExtended: boolean;
   /** True while this node must hold no addresses: the peer cannot hear it, and is taking over. */
   readonly hasGivenWay: boolean;
   /** True once this process has begun to shut down. */
@@ -338,6 +340,7 @@ export function initialGuard(settings: GuardSettings, now: Instant): Guard {
     watch: startWatch(settings.tokenTimeoutMs, now),
     ring: null,
     isPeerHeard: false,
+    isWaitExtended: false,
     hasGivenWay: false,
     isLeaving: false,
     isUnwellPending: false,

@@ -8,6 +8,7 @@
 import type { Instant } from "../../../base/index.ts";
 import { RENEW_AFTER_MS } from "./address-jobs.ts";
 import type { Guard, Holding } from "./guard.ts";
+import { lifetimeMs } from "./guard-queries.ts";
 
 /** Address lifetimes grow by one second for every this many addresses on a host. */
 export const ADDRESSES_OF_SECOND = 50;
@@ -41,4 +42,22 @@ export function shortenLeases(state: Guard): Guard {
     return { ...holding, lease: { ...lease, isLong: false, renewedAt, renewAfter: renewedAt } };
   });
   return { ...state, holdings };
+}
+
+/**
+ * Begins or ends the extended wait, which changes the usual lifetime. The kernel still has the old
+ * one, so each lease is dated such that it expires when it really does, and is due for renewal.
+ */
+export function changeWait(state: Guard, isWaitExtended: boolean, now: Instant): Guard {
+  const next = { ...state, isWaitExtended };
+  const shiftMs = lifetimeMs(state) - lifetimeMs(next);
+  const holdings = state.holdings.map((holding) => {
+    const { lease } = holding;
+    if (lease === null || lease.isEndless) return holding;
+    const renewal = lease.renewal && { ...lease.renewal, extraMs: lease.renewal.extraMs + shiftMs };
+    const renewAfter = lease.overdue ? lease.renewAfter : now;
+    const renewedAt = lease.renewedAt + shiftMs;
+    return { ...holding, lease: { ...lease, renewal, renewedAt, renewAfter } };
+  });
+  return { ...next, holdings };
 }

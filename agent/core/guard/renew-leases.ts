@@ -30,6 +30,7 @@ import {
 } from "./guard.ts";
 import type { GuardEvent } from "./guard-events.ts";
 import {
+  extensionMs,
   isUnmanaged,
   isUnverified,
   lifetimeMs,
@@ -191,7 +192,7 @@ function completeRenewal(
   const renewedAt = writtenAt + extraMs;
   const times = { renewedAt, renewAfter: renewedAt + RENEW_AFTER_MS, isLong: extraMs > 0 };
   const renewed = { ...holding, lease: { ...lease, renewal: null, isEndless, ...times } };
-  const renewedAges = notePeak(state.renewedAges, tookMs, now);
+  const renewedAges = notePeak(state.renewedAges, Math.max(1, tookMs - extensionMs(state)), now);
   const next = withHolding({ ...state, renewedAges }, renewed);
   // The address may have become managed again while it was being given an unlimited lifetime. In
   // that case `renew` shortens the lifetime at once; otherwise it does nothing.

@@ -31,7 +31,7 @@ import { advanceMode, modeDueAt, notePeer, noteServer, reportExpiry } from "./gu
 import { isHoldingUnattended, listHandovers } from "./guard-queries.ts";
 import { adoptRecord } from "./guard-record.ts";
 import { updateHoldOff } from "./hold-off.ts";
-import { checkLongLeases } from "./long-leases.ts";
+import { changeWait, checkLongLeases } from "./long-leases.ts";
 import {
   acceptNotices,
   acceptView,
@@ -119,6 +119,8 @@ function handleEvent(state: Guard, event: GuardEvent, now: Instant): GuardStep {
       return acceptNotices(state, event, now);
     case "hearingChanged":
       return unchanged(endLoneRight({ ...state, isPeerHeard: event.isPeerHeard }, now));
+    case "waitChanged":
+      return unchanged(changeWait(state, event.isWaitExtended, now));
     case "peerHoldsBack":
       return clearOverdue(state, event);
     case "unmanagedChanged":

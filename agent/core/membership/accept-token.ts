@@ -11,6 +11,7 @@ import {
   type MembershipStep,
   type Peer,
   type ReceivedToken,
+  timeoutInForceMs,
   withReport,
 } from "./membership.ts";
 import {
@@ -116,7 +117,7 @@ function addReceived(
  */
 function provenAliveAt(state: Membership, echo: TokenEcho, now: Instant): Instant | null {
   const round = state.sent.find(({ sequence }) => sequence === echo.sequence);
-  if (round === undefined || now - round.at >= state.settings.tokenTimeoutMs) return null;
+  if (round === undefined || now - round.at >= timeoutInForceMs(state)) return null;
   return Math.min(now, round.at + calmIntervalMs(state.settings));
 }
 

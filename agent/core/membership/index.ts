@@ -7,6 +7,7 @@ export type {
   MembershipSettings,
   MembershipStep,
 } from "./membership.ts";
+export { timeoutInForceMs } from "./membership.ts";
 export {
   initialMembership,
   nextDeadline,

@@ -10,6 +10,7 @@ import {
   type MembershipEffect,
   type MembershipStep,
   type Peer,
+  timeoutInForceMs,
   withReport,
 } from "./membership.ts";
 import { hurryToken, lateLinkMs, missedTokenMs, suspicionMs } from "./token-timing.ts";
@@ -142,9 +143,9 @@ function acceptProposal(state: Membership, { proposal }: Peer, now: Instant): Me
 
 /** Reports each link as down that has shown no sign of life for the token timeout. */
 function judgeLinks(state: Membership, now: Instant): MembershipStep {
-  const { tokenTimeoutMs } = state.settings;
+  const timeoutMs = timeoutInForceMs(state);
   const down = state.links.flatMap((link, index) =>
-    link.isUp && now - (link.aliveAt ?? 0) >= tokenTimeoutMs ? [index] : [],
+    link.isUp && now - (link.aliveAt ?? 0) >= timeoutMs ? [index] : [],
   );
   if (down.length === 0) return unchanged(state);
   const links = state.links.map((link, index) =>

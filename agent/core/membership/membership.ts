@@ -4,6 +4,7 @@ import {
   type AgentEffect,
   type ClusterNode,
   compareCibVersion,
+  GUEST_MS,
   type GuardFactsChange,
   type HeartbeatReport,
   type LeaseRequest,
@@ -44,6 +45,7 @@ export type MembershipEvent =
       /** True if the agent is taking over the peer's resources, or has done so. */
       readonly claims: boolean;
       readonly isPeerPatient?: true;
+      readonly isWaitExtended?: true;
     }
   /** The agent hangs or has exited. `holds` lists the addresses that are still on this host. */
   | { readonly kind: "agentUnwell"; readonly holds: readonly string[] }
@@ -227,6 +229,8 @@ export interface Membership {
   readonly claims: boolean;
   /** True while the local agent knows that the peer waits for the whole token timeout. */
   readonly isPeerPatient: boolean;
+  /** True while the local agent wants both nodes to wait longer than that. */
+  readonly isWaitExtended: boolean;
   readonly links: readonly LinkState[];
   /** The sequence number of the last round of tokens that this node sent. */
   readonly sequence: number;
@@ -271,6 +275,7 @@ export function atStep(state: Membership, lastStepAt: Instant): Membership {
     hasGivenWay: state.hasGivenWay,
     claims: state.claims,
     isPeerPatient: state.isPeerPatient,
+    isWaitExtended: state.isWaitExtended,
     links: state.links,
     sequence: state.sequence,
     sent: state.sent,
@@ -291,9 +296,15 @@ export function isPaired(state: Membership): boolean {
   return state.memberIds.length === 2;
 }
 
+/** The token timeout that is in force. The extended wait ends with the ring. */
+export function timeoutInForceMs(state: Membership): number {
+  const isExtended = state.isWaitExtended && isPaired(state);
+  return isExtended ? GUEST_MS.extendedWait : state.settings.tokenTimeoutMs;
+}
+
 /** True if tokens have passed in both directions within the token timeout. */
 export function isPeerLive(state: Membership, now: Instant): boolean {
-  return state.peer !== null && now - state.peer.aliveAt < state.settings.tokenTimeoutMs;
+  return state.peer !== null && now - state.peer.aliveAt < timeoutInForceMs(state);
 }
 
 /** Compares field by field, because serializing the facts of every token would be too slow. */

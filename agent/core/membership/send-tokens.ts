@@ -1,13 +1,19 @@
 /** Builds and sends this node's heartbeat tokens. Every token repeats the node's whole state. */
 import { type Instant, unchanged } from "../../../base/index.ts";
 import type { Token, TokenEcho, TokenFacts } from "../model/index.ts";
-import type { LinkState, Membership, MembershipEffect, MembershipStep } from "./membership.ts";
+import {
+  type LinkState,
+  type Membership,
+  type MembershipEffect,
+  type MembershipStep,
+  timeoutInForceMs,
+} from "./membership.ts";
 import { TOKEN_GAP_MIN_MS, tokenIntervalMs } from "./token-timing.ts";
 
 /** If a round of tokens is due, sends one token on each link and schedules the next round. */
 export function sendDueTokens(state: Membership, now: Instant): MembershipStep {
   if (now < state.nextTokenAt || state.farewellsLeft === 0) return unchanged(state);
-  const { tokenTimeoutMs } = state.settings;
+  const timeoutMs = timeoutInForceMs(state);
   const sequence = state.sequence + 1;
   const farewellsLeft = state.farewellsLeft === null ? null : state.farewellsLeft - 1;
   const waitMs = farewellsLeft === null ? tokenIntervalMs(state, now) : TOKEN_GAP_MIN_MS;
@@ -15,7 +21,7 @@ export function sendDueTokens(state: Membership, now: Instant): MembershipStep {
     ...state,
     sequence,
     // Rounds older than the token timeout are dropped, because an echo of them proves nothing.
-    sent: [...state.sent.filter(({ at }) => now - at < tokenTimeoutMs), { sequence, at: now }],
+    sent: [...state.sent.filter(({ at }) => now - at < timeoutMs), { sequence, at: now }],
     farewellsLeft,
     nextTokenAt: now + waitMs,
   };
@@ -45,7 +51,7 @@ function buildToken(state: Membership, link: LinkState, linkIndex: number, now: 
 
 function buildEchoes(state: Membership, link: LinkState, now: Instant): readonly TokenEcho[] {
   return link.received
-    .filter(({ at }) => now - at < state.settings.tokenTimeoutMs)
+    .filter(({ at }) => now - at < timeoutInForceMs(state))
     .map(({ incarnation, sequence, at }) => ({ incarnation, sequence, agoMs: now - at }));
 }
 

@@ -19,6 +19,7 @@ import {
   type MembershipEvent,
   type MembershipSettings,
   type MembershipStep,
+  timeoutInForceMs,
   withReport,
 } from "./membership.ts";
 import { sendDueTokens } from "./send-tokens.ts";
@@ -77,6 +78,7 @@ export function initialMembership(settings: MembershipSettings, now: Instant): M
     hasGivenWay: false,
     claims: false,
     isPeerPatient: false,
+    isWaitExtended: false,
     links,
     sequence: 0,
     sent: [],
@@ -111,12 +113,12 @@ export function nextJudgement(state: Membership): Instant | null {
   // This function runs after every step, so it avoids allocating a list of the deadlines.
   let judgement = aheadDueAt(state);
   if (isPaired(state) && peer !== null) {
-    const waitMs = state.isSuspected ? settings.tokenTimeoutMs : suspicionMs(settings);
+    const waitMs = state.isSuspected ? timeoutInForceMs(state) : suspicionMs(settings);
     judgement = earlier(judgement, peer.aliveAt + waitMs);
   }
   judgement = earlier(judgement, silenceDueAt(state));
   if (state.resumedAt !== null) judgement = earlier(judgement, state.resumedAt + AFTER_PAUSE_MS);
-  const linkWaitMs = state.healthySince === null ? settings.tokenTimeoutMs : lateLinkMs(settings);
+  const linkWaitMs = state.healthySince === null ? timeoutInForceMs(state) : lateLinkMs(settings);
   for (const { isUp, aliveAt } of state.links) {
     if (isUp && aliveAt !== null) judgement = earlier(judgement, aliveAt + linkWaitMs);
   }
@@ -138,7 +140,7 @@ function detectPause(state: Membership, now: Instant): MembershipStep {
   const harmlessMs = Math.min(lostAfterMs, leaseLifetimeSec(tokenTimeoutMs) * 1000);
   if (gapMs <= harmlessMs) return unchanged(awake);
   const reported = withReport(awake, { kind: "paused", gapMs, isAgent: false });
-  if (gapMs <= tokenTimeoutMs) return reported;
+  if (gapMs <= timeoutInForceMs(state)) return reported;
   return andThen(reported, (next) => resumeAfterTimeout(next, now));
 }
 
@@ -182,11 +184,12 @@ function handleEvent(state: Membership, event: MembershipEvent, now: Instant): M
 
 function noteAgentFacts(
   state: Membership,
-  { facts, claims, isPeerPatient }: MembershipEvent & { readonly kind: "factsAdvertised" },
+  event: MembershipEvent & { readonly kind: "factsAdvertised" },
   now: Instant,
 ): Membership {
+  const { facts, claims, isPeerPatient = false, isWaitExtended = false } = event;
   const isSame = isSameFacts(facts, state.facts) && claims === state.claims;
-  const noted = { ...state, isPeerPatient: isPeerPatient === true };
+  const noted = { ...state, isPeerPatient, isWaitExtended };
   return isSame ? noted : hurryToken({ ...noted, facts, claims }, now);
 }
 

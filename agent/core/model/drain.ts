@@ -73,6 +73,8 @@ export interface DrainReport {
   /** The connections that were cut since this host began to drain, and the failure that did it. */
   readonly cut: number;
   readonly problem: string;
+  /** True if that failure was only that the other host had stopped forwarding. */
+  readonly wasUnforwarded?: boolean;
   /** Absent while there is no count. */
   readonly forwarded?: readonly PacketCount[];
   /** Why pooled connections stay on this host, if they do. */

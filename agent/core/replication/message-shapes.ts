@@ -170,6 +170,7 @@ const DRAIN_REPORT = object({
   endsAt: NUMBER,
   cut: NUMBER,
   problem: TEXT,
+  wasUnforwarded: optional(FLAG),
   forwarded: optional(list(object({ resource: TEXT, packets: NUMBER }))),
   poolsReason: optional(TEXT),
   awaitsDrain: optional(TEXTS),

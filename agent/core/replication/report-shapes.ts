@@ -35,6 +35,7 @@ const OBSTACLE = object({
   problem: TEXT,
   remedy: TEXT,
   isShared: optional(FLAG),
+  isCostOfMove: optional(FLAG),
   onlyShows: optional(FLAG),
   summary: optional(TEXT),
   code: optional(word<NonNullable<Obstacle["code"]>>()),
@@ -133,6 +134,7 @@ const MECHANISM_RESULT = object({
   problem: TEXT,
   lacks: optional(TEXTS),
   isMissing: optional(FLAG),
+  isLate: optional(FLAG),
   fix: optional(TEXT),
 });
 

@@ -316,6 +316,8 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
             connections: 103,
             ageMs: 0,
             beganAt: 0,
+            seenAt: 0,
+            stalledAt: 0,
             limitMs: 900_000,
             leastMs: 2000,
             delivery: { forwarded: null, arrived: null, loss: null, hasFailed: false },

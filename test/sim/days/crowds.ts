@@ -30,6 +30,13 @@ const CROWDS: Readonly<Record<string, readonly [permille: number, Crowd, Route["
   "requests with effects": [1000, sendEffects, "effect"],
 };
 
+/** Days from this seed on may have these too. The earlier ones are pinned, and stay as they are. */
+const MORE_CROWDS_FROM = 1_000_000;
+const MORE_CROWDS: typeof CROWDS = {
+  "users of short links": [200, sendToShortLinks],
+  "long polls that browsers renew": [600, sendRenewedPolls, "poll"],
+};
+
 const WITH_GATEWAY: typeof CROWDS = {
   "a gateway": [1000, sendGateway],
   monitors: [300, sendMonitors],
@@ -41,9 +48,10 @@ const STRANGERS: readonly Crowd[] = [
 ];
 
 /** Plans the day, and returns the names of those who come. */
-export function gatherCrowds(world: SiteWorld, dice: Dice): readonly string[] {
+export function gatherCrowds(world: SiteWorld, dice: Dice, seed: number): readonly string[] {
   const { hasGateway, login } = world.site.application;
-  const crowds = Object.entries(hasGateway ? WITH_GATEWAY : CROWDS);
+  const usual = seed < MORE_CROWDS_FROM ? CROWDS : { ...CROWDS, ...MORE_CROWDS };
+  const crowds = Object.entries(hasGateway ? WITH_GATEWAY : usual);
   return crowds.flatMap(([name, [permille, send, kind = "pages"]]) => {
     const own = dice.split(name);
     if (login?.lockedStatus && STRANGERS.includes(send)) return [];
@@ -144,6 +152,30 @@ function sendPolls(world: SiteWorld, dice: Dice): void {
     const patienceMs = dice.happens(350) ? dice.between(5000, 20_000) : 70_000;
     world.clock.after(dice.below(20_000), () => poll(pick(world, dice), patienceMs));
   }
+}
+
+/** Each browser ends its poll before the application would, and sends the next one at once. */
+function sendRenewedPolls(world: SiteWorld, dice: Dice): void {
+  const request = { route: routeOf(world, "poll"), patienceMs: dice.between(5000, 15_000) };
+  const poll = (client: string): void =>
+    world.send({ ...request, client }, () => world.clock.after(100, () => poll(client)));
+  for (let users = dice.pick([4, 12, 40]); users > 0; users--)
+    world.clock.after(dice.below(20_000), () => poll(pick(world, dice)));
+}
+
+/** All day long they get redirects, and an error for one link in 37. */
+function sendToShortLinks(world: SiteWorld, dice: Dice): void {
+  const [route, gapMs] = [world.site.routes[0], dice.pick([100, 300, 1000])];
+  const status = dice.pick([301, 302]);
+  const follow = (): void => {
+    const link = dice.below(5000);
+    const how =
+      link % 37 === 0
+        ? ({ ending: "failed" } as const)
+        : ({ ending: "redirected", status } as const);
+    world.send({ client: pick(world, dice), route, path: `/s/${link}`, patienceMs: 8000, ...how });
+  };
+  repeat(world, wholeDay(world), () => drawGapMs(dice, gapMs), follow);
 }
 
 function sendStreams(world: SiteWorld, dice: Dice): void {

@@ -1,23 +1,9 @@
 // Plays one day: a pair as `lbctl init` makes it, with mail, in front of a generated site.
 
-import {
-  type AlertsEvent,
-  describeStatus,
-  lineOf,
-  NO_ALERTS,
-  stepAlerts,
-} from "../../../agent/core/agent/index.ts";
+import { describeStatus } from "../../../agent/core/agent/index.ts";
 import { ratePair } from "../../../agent/core/inspection/index.ts";
-import {
-  type Change,
-  type Cib,
-  type ClusterEvent,
-  eventId,
-  isEventCode,
-  subjectKey,
-} from "../../../agent/core/model/index.ts";
+import { type Change, subjectKey } from "../../../agent/core/model/index.ts";
 import { listFaults, listObservations } from "../../../agent/core/service-watch/index.ts";
-import { rememberFor } from "../../../base/index.ts";
 import { claimOf } from "../../support/rating/claim-of.ts";
 import type { Look } from "../../support/rating/judge-rating.ts";
 import { Dice } from "../dice.ts";
@@ -28,6 +14,7 @@ import { addApplication } from "./application.ts";
 import { composeSite, isWithin, type Site } from "./compose-site.ts";
 import { gatherCrowds } from "./crowds.ts";
 import { type DayFault, drawFault, mayStrikeDatabase } from "./day-faults.ts";
+import { HostMail } from "./host-mail.ts";
 import { SiteHost } from "./site-host.ts";
 import { SETUP_MS, SiteWorld } from "./site-world.ts";
 
@@ -38,10 +25,6 @@ const CALM_LOOK_MS = 60_000;
 const HANDOVER_MS = 10_000;
 /** A day is also played with the simulator of the last release, which starts without the watch. */
 const WATCH_ON: Change = { kind: "setProperties", values: { "service-watch": "move" } };
-const SETTINGS = { options: {}, meta: {} };
-const ALERTS = [
-  { id: "mail", path: "mail", ...SETTINGS, recipients: [{ id: "to", value: "ops", ...SETTINGS }] },
-];
 
 /** Something that an operator would notice. Times count from the start of the day. */
 export interface Notice {
@@ -85,7 +68,7 @@ export function playDay(order: DayOrder): PlayedDay {
   const site = order.isPlain ? plain : addApplication(plain, dice.split("application"));
   const fault = order.hasFault ? chooseFault(site, order, dice) : null;
   const world = new SiteWorld(site, fault, dice.split("world"));
-  const crowds = gatherCrowds(world, dice.split("crowds"));
+  const crowds = gatherCrowds(world, dice.split("crowds"), seed);
   const options = { tokenTimeoutMs: 5000, isSupervised: true, quorum: TWO_NODE };
   const sim = new Simulation({ seed, ...options, onLine });
   const observer = new Observer(sim, world);
@@ -120,8 +103,9 @@ function setOwnPaths({ application: { ownPaths } }: Site): readonly Change[] {
 
 /** The alerts of one node, and what its last look was based on. */
 interface Operator {
-  alerts: typeof NO_ALERTS;
-  mailDueAtMs: number;
+  readonly mail: HostMail;
+  /** The number of its events that both nodes have got. */
+  toldCount: number;
   seen: string;
   look: DayLook | null;
 }
@@ -132,14 +116,19 @@ class Observer {
   readonly notices: Notice[] = [];
   readonly #sim: Simulation;
   readonly #world: SiteWorld;
-  readonly #operators: readonly [Operator, Operator] = [newOperator(), newOperator()];
-  #events: ClusterEvent[] = [];
-  #eventCount = 0;
+  readonly #operators: readonly [Operator, Operator];
   #beganAtMs = Number.POSITIVE_INFINITY;
 
   constructor(sim: Simulation, world: SiteWorld) {
     this.#sim = sim;
     this.#world = world;
+    const open = (host: Host): Operator => {
+      const mail = new HostMail(host, (news) =>
+        this.#notice("mail", news.map(({ text }) => text).join("; ")),
+      );
+      return { mail, toldCount: 0, seen: "", look: null };
+    };
+    this.#operators = [open(sim.hosts[0]), open(sim.hosts[1])];
   }
 
   get #nowMs(): number {
@@ -168,12 +157,9 @@ class Observer {
   }
 
   /** Both nodes get each event with the next look. */
-  #record(node: string, code: string, given: object): void {
+  #record(node: string, code: string, fields: object): void {
     const host = this.#sim.hosts.find(({ name }) => name === node);
-    if (host === undefined || !isEventCode(code)) return;
-    const fields = Object.fromEntries(Object.entries(given).map(([key, is]) => [key, `${is}`]));
-    const times = { atWallMs: host.wallMs(), atMonotonicMs: host.clockMs() };
-    this.#events.push({ id: eventId(node, ++this.#eventCount), node, code, fields, ...times });
+    if (host !== undefined) this.#operators[host.side].mail.record(code, fields);
     if (code === "clientsUnserved") this.#notice("outage", Object.values(fields).join(" "));
   }
 
@@ -195,12 +181,12 @@ class Observer {
   #tick(): void {
     this.#sim.timeline.after(LOOK_MS, () => this.#tick());
     this.catchUp();
-    const events = this.#events;
-    this.#events = [];
+    const events = this.#operators.flatMap(({ mail, toldCount }) => mail.events.slice(toldCount));
+    for (const one of this.#operators) one.toldCount = one.mail.events.length;
     for (const host of this.#sim.hosts) {
-      const hasNews = this.#look(host);
-      const isDue = hasNews || this.#nowMs >= this.#operators[host.side].mailDueAtMs;
-      if (isDue || events.length > 0) this.#alert(host, { kind: "happened", events });
+      const { mail } = this.#operators[host.side];
+      const isDue = this.#look(host) || mail.isDue;
+      if (isDue || events.length > 0) mail.take({ kind: "happened", events });
     }
   }
 
@@ -236,30 +222,8 @@ class Observer {
     return hasChanged;
   }
 
-  #alert(host: Host, event: AlertsEvent): void {
-    const [state, operator] = [host.agent?.state(), this.#operators[host.side]];
-    if (state === undefined) return;
-    const now = host.clockMs();
-    const agent = { ...state, cib: withAlerts(state.cib) };
-    const { alerts, calls, wakeAt, notes } = stepAlerts(operator.alerts, event, { agent, now });
-    operator.alerts = alerts;
-    operator.mailDueAtMs = this.#nowMs + (wakeAt === null ? Infinity : wakeAt - now);
-    for (const note of notes) this.#record(host.name, "findingMailed", { ...note });
-    for (const call of calls) {
-      const news = call.message.kind === "news" ? call.message.news : [];
-      this.#notice("mail", news.map(({ text }) => text).join("; "));
-      this.#alert(host, { kind: "ended", line: lineOf(call), problem: "" });
-    }
-  }
-
   #notice(kind: Notice["kind"], text: string): void {
     this.#sim.write("world", `${kind}: ${text}`);
     this.notices.push({ at: this.#nowMs, kind, text });
   }
-}
-
-const withAlerts = rememberFor((cib: Cib): Cib => ({ ...cib, alerts: ALERTS }));
-
-function newOperator(): Operator {
-  return { alerts: NO_ALERTS, mailDueAtMs: 0, seen: "", look: null };
 }

@@ -24,6 +24,8 @@ const MOVE_MS = 20_000;
 const CHECK_MS = 15_000;
 /** Longer than clients back off after a pause of a few seconds. */
 const CATCH_UP_MS = 12_000;
+/** The least time from the beginning of one pause of a series to that of the next. */
+export const PAUSES_APART_MS = 10_000;
 
 /** The agent of the active host hangs, or dies and does not start. */
 export function loseActiveAgent(sim: Simulation, dice: Dice): void {
@@ -151,11 +153,18 @@ function pauseHost(how: { readonly stopsClock: boolean; readonly dropsFrames: bo
   };
 }
 
+/** The ways in which a hypervisor pauses a host. */
+export const PAUSES = [
+  pauseHost({ stopsClock: false, dropsFrames: true }),
+  pauseHost({ stopsClock: false, dropsFrames: false }),
+  pauseHost({ stopsClock: true, dropsFrames: true }),
+] as const;
+
 /** The ways in which a hypervisor or a switch interrupts a host. */
 export const INTERRUPTIONS = {
-  pause: pauseHost({ stopsClock: false, dropsFrames: true }),
-  "pause with frames that wait": pauseHost({ stopsClock: false, dropsFrames: false }),
-  "pause with a stopped clock": pauseHost({ stopsClock: true, dropsFrames: true }),
+  pause: PAUSES[0],
+  "pause with frames that wait": PAUSES[1],
+  "pause with a stopped clock": PAUSES[2],
   "switch port": (sim, { side }) => {
     sim.cutPort(side, 1);
     return () => sim.cutPort(side, -1);
@@ -169,14 +178,53 @@ export function interruptActiveHost(
   interrupt: Interruption,
   { forMs, mustSurvive }: { readonly forMs: number; readonly mustSurvive: boolean },
 ): void {
-  const owner = findHolder(sim);
-  sim.write("world", `${owner.name} is interrupted for ${forMs} ms`);
-  sim.openConnections.begin(owner, { mustSurvive });
-  const end = interrupt(sim, owner);
-  sim.runMs(forMs);
+  interruptHost(sim, findHolder(sim), { interrupt, forMs, thenMs: CATCH_UP_MS, mustSurvive });
+}
+
+interface Blip {
+  readonly interrupt: Interruption;
+  readonly forMs: number;
+  /** The time after it for which the open connections of both hosts are followed. */
+  readonly thenMs: number;
+  readonly mustSurvive: boolean;
+}
+
+export function interruptHost(sim: Simulation, host: Host, blip: Blip): void {
+  sim.write("world", `${host.name} is interrupted for ${blip.forMs} ms`);
+  sim.openConnections.begin(blip);
+  const end = blip.interrupt(sim, host);
+  sim.runMs(blip.forMs);
   end();
-  sim.runMs(CATCH_UP_MS);
+  sim.runMs(blip.thenMs);
   sim.openConnections.end();
+}
+
+/** The clients of a drain finish, and the active host goes on having some. */
+export function finishDrains(sim: Simulation): void {
+  for (const { drains } of sim.hosts) drains.connections = 0;
+  sim.runMs(1200);
+  for (const { drains } of sim.hosts) drains.connections = 1;
+}
+
+/** The kinds of interruptions in a series, the longest one, and what is to follow each. */
+interface Series {
+  readonly kinds: readonly [Interruption, ...Interruption[]];
+  readonly mostMs: number;
+  readonly afterEach?: (isLast: boolean) => void;
+}
+
+/** Six interruptions of either host, as in a night with backups. None may lose a connection. */
+export function interruptInSeries(sim: Simulation, dice: Dice, series: Series): void {
+  const { kinds, mostMs, afterEach } = series;
+  for (let left = 6; left > 0; left--) {
+    // The longest ones come closest to the timeouts.
+    const forMs = dice.happens(300) ? mostMs : dice.between(500, mostMs);
+    const thenMs = PAUSES_APART_MS - forMs + dice.below(dice.pick([500, 5000, 20_000]));
+    const blip = { interrupt: dice.pick(kinds), forMs, thenMs, mustSurvive: true };
+    interruptHost(sim, dice.pick(sim.hosts), blip);
+    afterEach?.(left === 1);
+    if (dice.happens(250)) finishDrains(sim);
+  }
 }
 
 /** Waits until no past fault of a provider or a fence device can excuse an outage. */

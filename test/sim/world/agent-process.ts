@@ -401,6 +401,9 @@ export class AgentProcess {
       const resources = listPrimitives(this.#driver.state().cib).map(({ id }) => {
         const findings = [
           ...(host.troubles.has(`${id} check`) ? [finding] : []),
+          ...(host.troubles.has(`${id} sessions`)
+            ? [{ ...finding, severity: "warns", isCostOfMove: true } as const]
+            : []),
           ...(host.troubles.has(`${id} share`)
             ? [{ ...finding, code: "share-hangs" } as const]
             : []),

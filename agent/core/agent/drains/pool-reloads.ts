@@ -55,7 +55,9 @@ function findTimes(state: AgentState) {
   if (!running.some(({ closesPools }) => closesPools)) return null;
   return {
     firstAt: Math.max(
-      ...running.map((one) => one.beganAt + (one.followsTakeover ? BACKOFF_MS : POOLS_AFTER_MS)),
+      ...running.map((one) =>
+        one.followsTakeover ? one.stalledAt + BACKOFF_MS : one.beganAt + POOLS_AFTER_MS,
+      ),
     ),
     endsAt: Math.max(...running.map((one) => drainEndsAt(state, one))),
   };

@@ -40,6 +40,8 @@ import { listPoolTimes, planPoolReloads } from "./pool-reloads.ts";
 const RETURN_MS = 2000;
 /** Time for an agent to restart, or for a takeover: the connections would survive either. */
 const ABSENCE_MS = 15_000;
+/** The agent takes a step each second, so a longer gap means that its host was paused. */
+const STALL_MS = 1400;
 
 const ENDS = {
   finished: "all connections have finished",
@@ -62,7 +64,8 @@ export function acceptDrainFacts(state: AgentState, facts: DrainFacts, now: Inst
     const last = known.get(one.resource);
     if (last === undefined || one.ageMs < last.ageMs) {
       const beganAt = now - one.ageMs;
-      return { ...one, beganAt, delivery: NO_DELIVERY, unforwardedAt: null, phase: "running" };
+      const times = { beganAt, seenAt: now, stalledAt: beganAt };
+      return { ...one, ...times, delivery: NO_DELIVERY, unforwardedAt: null, phase: "running" };
     }
     return { ...last, ...one };
   });
@@ -172,6 +175,8 @@ function followPeer(state: AgentState, now: Instant): AgentState {
   const forwarded = new Set(forwarding.filter((resource) => there.has(resource)));
   const draining = drains.draining.map((one) => ({
     ...one,
+    seenAt: now,
+    stalledAt: state.arbitration.isProbing || now - one.seenAt > STALL_MS ? now : one.stalledAt,
     delivery: noteForwarded(one.delivery, findCount(counts, one), now),
     unforwardedAt: forwarded.has(one.resource) ? null : (one.unforwardedAt ?? now),
   }));
@@ -223,10 +228,11 @@ function endSome(
   // The other host knows better why it does not forward, and reports that itself.
   const problem = end === "failed" || end === "undelivered" ? text : "";
   const isFailure = problem !== "" || end === "unforwarded";
+  const failure = isFailure && { problem: text, wasUnforwarded: problem === "" };
   const isNews = cut > 0 || draining.every(({ phase }) => phase === "ending");
   const resets = end !== "back" && readProperty(propertiesOf(state, now), "reset-connections");
   return perform(
-    change(state, { draining, cut: drains.cut + cut, problem: isFailure ? text : drains.problem }),
+    change(state, { draining, cut: drains.cut + cut, ...failure }),
     order({ what: "end", resources: ending.map(({ resource }) => resource), resets, problem }),
     ...(isNews
       ? [log(isFailure ? "warning" : "info", "drainEnded", { reason: end, cut, text })]

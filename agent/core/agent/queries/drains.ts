@@ -35,6 +35,7 @@ export function drainReportOf(state: AgentState, node: NodeName): DrainReport {
     endsAt: Math.max(0, ...draining.map((one) => drainEndsAt(state, one))),
     cut,
     problem,
+    ...(problem !== "" && state.drains.wasUnforwarded && { wasUnforwarded: true }),
     ...(counts.length > 0 && { forwarded: counts }),
     ...(poolsReason !== undefined && { poolsReason }),
     ...(awaitsDrain.length > 0 && { awaitsDrain }),

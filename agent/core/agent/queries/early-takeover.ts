@@ -26,6 +26,7 @@ import { drainLimitMsOf, findTransparentServer, listHeldIds } from "./drains.ts"
 import { propertiesOf, viewOf } from "./effective-values.ts";
 import { hasFencing } from "./fencing-due.ts";
 import { isWell } from "./hanging-copies.ts";
+import { hasMoveCost } from "./move-costs.ts";
 import { isStatelessServer, listMoving } from "./moving-resources.ts";
 import { traitsIn } from "./network-paths.ts";
 import { hasPeer, isMeetingOver } from "./ring-members.ts";
@@ -41,6 +42,10 @@ const HOSTS = ["local", "peer"] as const;
 type Host = (typeof HOSTS)[number];
 type Test = (state: AgentState, now: Instant) => boolean;
 
+type Patience = Pick<AgentState, "isPeerPatient" | "isWaitExtended">;
+
+const NO_PATIENCE: Patience = { isPeerPatient: false, isWaitExtended: false };
+
 type Obstacles = readonly (readonly [EarlyTakeoverObstacle, Test])[];
 
 /** With one of these, forwarding is not even tried. */
@@ -54,7 +59,10 @@ const OBSTACLES_OF_PAIR: Obstacles = [
   ["peer-cannot", ({ meeting }) => !survivesEarlyTakeover(meeting.peerHello)],
 ];
 
-/** What is configured comes first, so that the status names a reason that lasts. */
+/**
+ * What is configured comes first, so that the status names a reason that lasts. `costly` follows
+ * those, because it extends the wait only where it alone prevents an early takeover.
+ */
 const OBSTACLES: Obstacles = [
   ...OBSTACLES_OF_PAIR,
   ["unmanaged", (state, now) => listUnmanaged(state, now).size > 0],
@@ -66,10 +74,11 @@ const OBSTACLES: Obstacles = [
   ["no-forwarding", (state) => hasForwardingFailed(state)],
   ["filtered", (state, now) => listTrialResults(state, now).includes(false)],
   ["untried", (state, now) => listTrialResults(state, now).includes(undefined)],
+  ["costly", (state) => hasMoveCost(state)],
   ["draining", ({ drains }) => isBusy(drains) || isBusy(drains.there)],
 ];
 
-/** The first reason why a pair with the profile `guest` waits for the token timeout; null: none. */
+/** The first reason why a pair with the profile `guest` does not take over early; null: none. */
 export function findEarlyTakeoverObstacle(
   state: AgentState,
   now: Instant,
@@ -78,16 +87,25 @@ export function findEarlyTakeoverObstacle(
 }
 
 /**
- * True if the peer would wait for the whole token timeout in spite of the profile `guest`. Finding
- * no obstacle takes longest, and is the safe answer, so it stands until one of its inputs changes.
+ * How long the nodes wait for each other with the profile `guest`. Finding no obstacle takes
+ * longest, and is the safe answer, so it stands until one of its inputs changes.
  */
-export function findWhetherPeerWaits(state: AgentState, before: AgentState, now: Instant): boolean {
-  if (!isGuest(state.arbitration.tokenTimeoutMs)) return false;
-  // The peer forwards although nothing drains here, so it is about to take over early.
-  if (state.drains.there.forwarding.length > 0 && state.drains.draining.length === 0) return false;
+export function findPatience(state: AgentState, before: AgentState, now: Instant): Patience {
   const inputs = ["cib", "meeting", "inspections", "drains", "peerHistory"] as const;
-  const isDue = state.isPeerPatient || inputs.some((part) => state[part] !== before[part]);
-  return isDue && (!hasPeer(state) || findEarlyTakeoverObstacle(state, now) !== null);
+  if (!isGuest(state.arbitration.tokenTimeoutMs)) return NO_PATIENCE;
+  const hadObstacle = state.isPeerPatient || state.isWaitExtended;
+  if (!hadObstacle && inputs.every((part) => state[part] === before[part])) return NO_PATIENCE;
+  if (!hasPeer(state)) return { ...NO_PATIENCE, isPeerPatient: true };
+  const obstacle = findEarlyTakeoverObstacle(state, now);
+  const { draining, there } = state.drains;
+  // A peer that forwards although nothing drains here may be about to take over early.
+  const mayBeEarly = there.forwarding.length > 0 && draining.length === 0;
+  // The peer's last report counts, so that a drain that ends during its pause shortens no wait.
+  const isInDrain = draining.length > 0 || isBusy(there);
+  return {
+    isPeerPatient: obstacle !== null && !mayBeEarly,
+    isWaitExtended: obstacle === "costly" || (isInDrain && obstacle !== "protected"),
+  };
 }
 
 /** The addresses of a host for which forwarding is tried, with this host's interface for each. */
@@ -197,10 +215,15 @@ function hasOwnMacs(state: AgentState, { id }: Primitive): boolean {
   return here !== null && there !== null && here.mac !== there.mac;
 }
 
-/** The problem of a drain is remembered until the next one begins. */
+/**
+ * The problem of a drain is remembered until the next one begins. That the peer has stopped
+ * forwarding, as it does in a long pause, says nothing about the next time.
+ */
 function hasForwardingFailed(state: AgentState): boolean {
-  const { problem, there } = state.drains;
-  return problem !== "" || there.problem !== "" || listFailed(state, ["handover"]).length > 0;
+  const hasFailed = [state.drains, state.drains.there].some(
+    ({ problem, wasUnforwarded }) => problem !== "" && wasUnforwarded !== true,
+  );
+  return hasFailed || listFailed(state, ["handover"]).length > 0;
 }
 
 function isBusy({ draining, forwarding }: Record<"draining" | "forwarding", readonly unknown[]>) {

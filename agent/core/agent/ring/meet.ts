@@ -32,7 +32,7 @@ import { giveUpResources } from "../operations/drop-resources.ts";
 import { greetHistory } from "../operations/histories.ts";
 import { decideClaim } from "../queries/claim.ts";
 import { packDrainReport } from "../queries/drains.ts";
-import { findWhetherPeerWaits } from "../queries/early-takeover.ts";
+import { findPatience } from "../queries/early-takeover.ts";
 import { listBesideHistory, listContestable, listUnreleasedIds } from "../queries/ownership.ts";
 import {
   explainPeerTooOld,
@@ -340,12 +340,19 @@ export function settleFacts(state: AgentState, before: AgentState, now: Instant)
       state.offer?.refusal === null && state.peerFacts?.stance === "offers" ? "accepts" : "idle",
   };
   const claims = decideClaim(state, now);
-  const isPeerPatient = findWhetherPeerWaits(state, before, now);
-  const isKnown = claims === state.claims && isPeerPatient === state.isPeerPatient;
+  const { isPeerPatient, isWaitExtended } = findPatience(state, before, now);
+  const isKnown =
+    claims === state.claims &&
+    isPeerPatient === state.isPeerPatient &&
+    isWaitExtended === state.isWaitExtended;
   if (isKnown && isAdvertised(facts, state.advertised)) return withoutEffects(state);
+  const waits = {
+    ...(isPeerPatient && { isPeerPatient }),
+    ...(isWaitExtended && { isWaitExtended }),
+  };
   return perform(
-    { ...state, advertised: facts, claims, isPeerPatient },
-    { kind: "advertise", facts, claims, ...(isPeerPatient && { isPeerPatient }) },
+    { ...state, advertised: facts, claims, isPeerPatient, isWaitExtended },
+    { kind: "advertise", facts, claims, ...waits },
   );
 }
 

@@ -40,6 +40,9 @@ export const NO_DELIVERY: Delivery = {
 export interface OwnDrain extends MeasuredDrain {
   readonly delivery: Delivery;
   readonly beganAt: Instant;
+  /** The last step that has looked at it, and the last time at which either host stood still. */
+  readonly seenAt: Instant;
+  readonly stalledAt: Instant;
   /** Since when the peer is not known to forward its packets. */
   readonly unforwardedAt: Instant | null;
   /** `unwanted`: an operator has asked for its end. `ending`: the shell has the order. */
@@ -56,7 +59,7 @@ export interface SilentPeer {
 
 export interface DrainsPart {
   readonly drains: Pick<DrainFacts, "forwarding" | "ports" | "pools"> &
-    Pick<DrainReport, "cut" | "problem"> & {
+    Pick<DrainReport, "cut" | "problem" | "wasUnforwarded"> & {
       readonly draining: readonly OwnDrain[];
       /** The packets that this host has forwarded. */
       readonly counts: readonly PacketCount[];

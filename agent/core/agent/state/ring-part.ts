@@ -81,6 +81,8 @@ export interface RingPart {
   readonly claims: boolean;
   /** True if the heartbeat process was told that the peer cannot take over early. */
   readonly isPeerPatient: boolean;
+  /** True if it was told to wait longer than the token timeout. */
+  readonly isWaitExtended: boolean;
   readonly pauses: Pauses;
   /** Network interfaces of this host without a carrier, the latest last. */
   readonly downNics: readonly DownNic[];
@@ -116,6 +118,7 @@ export function initialRing(now: Instant): RingPart {
     advertised: null,
     claims: false,
     isPeerPatient: false,
+    isWaitExtended: false,
     pauses: { here: null, there: null, toldIn: null },
     downNics: [],
     addressNics: new Map(),

@@ -6,6 +6,7 @@ import {
   type EarlyTakeoverStatus,
   type Finding,
   findingOf,
+  GUEST_MS,
   isGuest,
 } from "../../model/index.ts";
 import { drainReportOf, listHeldIds } from "../queries/drains.ts";
@@ -30,7 +31,11 @@ export function explainDrains(state: AgentState, now: Instant): readonly Finding
 export function describeEarlyTakeover(state: AgentState, now: Instant): EarlyTakeoverStatus | null {
   if (!isGuest(state.identity.config.tokenTimeoutMs)) return null;
   const obstacle = findEarlyTakeoverObstacle(state, now);
-  return { obstacle: obstacle ?? "", reason: obstacle ? EARLY_TAKEOVER_OBSTACLES[obstacle] : "" };
+  if (obstacle === null) return { obstacle: "", reason: "" };
+  const wait = state.isWaitExtended
+    ? `; a node is lost only after ${GUEST_MS.extendedWait} ms`
+    : "";
+  return { obstacle, reason: EARLY_TAKEOVER_OBSTACLES[obstacle] + wait };
 }
 
 /** Such as `3 connections left, for up to 15 min`. The time is rounded up, so it seldom changes. */

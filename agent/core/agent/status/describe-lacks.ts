@@ -3,7 +3,6 @@
  * port, or a backend that is on the other node. They are advice: see `isAdvisory`.
  */
 import { isSameAddress, nameFirst } from "../../../../base/index.ts";
-import { isAccepted } from "../../inspection/index.ts";
 import {
   type Finding,
   fitsDriftEntry,
@@ -14,6 +13,7 @@ import {
   readProperty,
   splitDriftEntries,
 } from "../../model/index.ts";
+import { listMissingPorts } from "../queries/move-costs.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 const NAMED_MAX = 3;
@@ -41,10 +41,9 @@ export function findLacks(state: AgentState, node: string, isStandby: boolean): 
 /** One finding for all ports. It is about the first address at which clients use one of them. */
 function findMissingPorts({ cib }: AgentState, sides: Sides): readonly Finding[] {
   const { node, otherNode, own, other, isStandby } = sides;
-  const listening = own.ports?.listening;
-  if (listening === undefined || other?.ports === undefined) return [];
+  if (other?.ports === undefined) return [];
   const { used, haveMostClients } = other.ports;
-  const missing = used.filter((one) => !isAccepted(listening, one));
+  const missing = listMissingPorts(own, other);
   const address = listPrimitives(cib).find(({ parameters }) =>
     missing.some(({ ip }) => isSameAddress(ip, parameters["ip"] ?? "")),
   );

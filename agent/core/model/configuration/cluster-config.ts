@@ -72,6 +72,10 @@ export const GUEST_MS = {
   witnessPoll: 400,
   /** A lone start outlasts a pause of a running peer, and 2 s for a restart of its agent. */
   aloneAfter: PROFILE_TOKEN_MS.guest + 2000,
+  /** The token timeout of the extended wait. It outlasts a pause of 2.5 s. */
+  extendedWait: 3100,
+  /** The lease is this much longer meanwhile, for the same reason. */
+  extendedLease: 1000,
 } as const;
 
 /**

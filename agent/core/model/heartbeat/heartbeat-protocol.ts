@@ -200,6 +200,8 @@ export type HeartbeatCommand =
       readonly claims: boolean;
       /** True if the peer cannot take over early, although the profile is `guest`. */
       readonly isPeerPatient?: true;
+      /** True while a pause is to be waited out: docs/develop/ownership.md#the-extended-wait. */
+      readonly isWaitExtended?: true;
     }
   /** Nothing answers for the addresses of a peer that is suspected: the wait for it ends. */
   | { readonly kind: "peerSilent" }

@@ -1,6 +1,6 @@
 /** Whether a pair with the profile `guest` takes over early, as the status reports it. */
 
-/** The reasons for waiting the whole token timeout, by their codes. */
+/** The reasons for waiting at least the token timeout, by their codes. */
 export const EARLY_TAKEOVER_OBSTACLES = {
   protected: "the pair has fencing, watchdogs or a witness",
   "more-moves": "a takeover would start more than addresses",
@@ -18,6 +18,7 @@ export const EARLY_TAKEOVER_OBSTACLES = {
   "no-forwarding": "forwarding has failed in the self-test or in the last drain",
   filtered: "the network drops what the standby forwards, as a filter against spoofing does",
   untried: "forwarding by the standby could not be tried yet",
+  costly: "a move would cost clients something, as a warning of the status says",
   draining: "a drain is under way",
 } as const;
 
