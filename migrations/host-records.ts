@@ -67,7 +67,16 @@ const EVENT = object({
 
 /** One line of the journal. */
 export function openEvent(file: string, stored: unknown): Opened<ClusterEvent> {
-  return openChecked(file, stored, EVENT);
+  return upgraded(openChecked(file, stored, EVENT), withCheck);
+}
+
+/** Up to 0.10.0 only its words tell that a warning is about files that a server has not read. */
+function withCheck(event: ClusterEvent): ClusterEvent {
+  const { code, fields } = event;
+  if (code !== "readinessWarned" || "resource" in fields) return event;
+  const [, resource] = /^(\S+): has not read /.exec(fields["problem"] ?? "") ?? [];
+  if (resource === undefined) return event;
+  return { ...event, fields: { ...fields, resource, check: "files-unread" } };
 }
 
 /** Changes only if the last release would misread `ownership.json`. */

@@ -18,6 +18,7 @@ import {
 } from "../core/model/index.ts";
 import { type ActionPorts, queryContext } from "../shell/executor/index.ts";
 import type { BackendKeeper } from "./backend-keeper.ts";
+import type { OpenEvents } from "./open-events.ts";
 
 /** `node standby` waits for the answer, and a server that hangs must not hold it up. */
 const QUERY_MAX_MS = 2000;
@@ -30,6 +31,7 @@ interface QueryPorts extends ActionPorts {
   readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
   readonly state: () => AgentState | undefined;
   readonly backends: () => BackendKeeper | null;
+  readonly events: Pick<OpenEvents, "record" | "tellEarlier">;
 }
 
 const ANSWERERS: {
@@ -54,6 +56,9 @@ const ANSWERERS: {
     const state = ports.state();
     return state === undefined ? "" : findDrillObstacle(state, scenario);
   },
+  summary: ({ events }, query) => events.record.summary(query),
+  totals: ({ events }) => events.record.totals(),
+  peerEvents: ({ events }, { after }) => events.tellEarlier(after),
 };
 
 /** Answers a query. Never rejects. */

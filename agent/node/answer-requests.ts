@@ -51,7 +51,7 @@ async function stampStatus(
   const isStarting = parts.unopened.size > 0;
   const findings = alerts.findings();
   const lastInterruption = await parts.settings.events.lastInterruption(status.resources);
-  const { standbySince, starts } = parts.settings.events;
+  const { standbySince, starts, latestChange } = parts.settings.events;
   const startOf = new Map(starts().map((one) => [`${one.node} ${one.resource}`, one.atWallMs]));
   return {
     ...status,
@@ -72,6 +72,7 @@ async function stampStatus(
     warnings: [...status.warnings, ...findings.map(renderFinding)],
     findings: [...status.findings, ...findings],
     lastInterruption,
+    latestChange: latestChange(),
     counters: { ...status.counters, ...Object.fromEntries(refused) },
   };
 }

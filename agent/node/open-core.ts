@@ -249,7 +249,7 @@ function openQueries(
 ) {
   const { settings } = parts;
   const ports = { ...given, state: () => parts.driver?.state(), backends: () => parts.backends };
-  const answer = (query: NodeQuery) => answerQuery(ports, query);
+  const answer = (query: NodeQuery) => answerQuery({ ...ports, events: settings.events }, query);
   return {
     files: openFileReader(
       (askId, files) => post(parts, { kind: "filesRead", askId, files }),

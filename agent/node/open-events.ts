@@ -2,19 +2,20 @@
 import {
   type AgentStart,
   type AgentState,
+  describeStatus,
   isMoveUnderWay,
   isPartOff,
 } from "../core/agent/index.ts";
 import {
-  findDrill,
+  findAllOutages,
   findFailover,
-  findOutages,
   findStarts,
-  listMissed,
+  isChange,
   type OutageFacts,
   orderEvents,
   outageFacts,
   type ResourceStart,
+  toInterruption,
   wordsOf,
 } from "../core/journal/index.ts";
 import {
@@ -27,6 +28,7 @@ import {
   type ShownFile,
 } from "../core/model/index.ts";
 import { withinMs } from "../shell/clock.ts";
+import { fetchEarlierEvents, tellPeerEvents } from "../shell/earlier-events.ts";
 import type { EventName, LogEvent } from "../shell/event-log.ts";
 import type { FaultBoundary } from "../shell/fault-boundary.ts";
 import {
@@ -36,15 +38,14 @@ import {
   type PeerEvents,
 } from "../shell/journal.ts";
 import type { OpenRequests } from "../shell/open-requests.ts";
+import { type NoteSources, openNotes } from "./journal-notes.ts";
+import { type KeyedFacts, RecordReader } from "./read-record.ts";
 
 export interface OpenEvents {
   /** Takes what was written to the log. */
   readonly note: (event: LogEvent) => void;
   /** Begins to fetch the events of the other node, and to write when the core has nothing to do. */
-  readonly connect: (core: {
-    readonly handle: OpenRequests["handle"];
-    readonly state: () => AgentState | undefined;
-  }) => void;
+  readonly connect: (core: NoteSources & Pick<OpenRequests, "handle">) => void;
   readonly read: Journal["read"];
   readonly onKept: Journal["onKept"];
   readonly count: Journal["keptCount"];
@@ -56,6 +57,11 @@ export interface OpenEvents {
   readonly standbySince: ReadonlyMap<NodeName, number>;
   /** The starts of the active resources, as of the same search. */
   readonly starts: () => readonly ResourceStart[];
+  /** The latest change of any kind, as of the same search; null: none is known. */
+  readonly latestChange: () => ClusterEvent | null;
+  readonly record: Pick<RecordReader, "summary" | "totals">;
+  /** The other node's events after this number, for a host that has replaced it. */
+  readonly tellEarlier: (after: number) => Promise<readonly string[]>;
   /** Answers the other node's queries; see `openEventTeller`. */
   readonly tell: (name: string, after: number) => Promise<ShownFile>;
   /** True while there is work that nothing may delay. */
@@ -92,25 +98,41 @@ export function openEvents(
   };
   const standbySince = new Map<NodeName, number>();
   let starts: readonly ResourceStart[] = [];
+  let latestChange: ClusterEvent | null = null;
   const interruptions = openInterruptions(journal, [localNode, peer], isBusy, (events) => {
     for (const event of events) noteStandby(standbySince, event);
     starts = findStarts(starts, events);
+    latestChange = events.findLast(isChange) ?? latestChange;
   });
+  const record = new RecordReader(journal, [localNode, peer], () => readFacts(core()));
+  let served: NoteSources["countServed"] = () => undefined;
+  const note = openNotes(journal, { state: () => core(), countServed: () => served() }, boundary);
   return {
     standbySince,
     starts: () => starts,
+    latestChange: () => latestChange,
+    record,
     // Events are stored during a backoff too: the failure itself is one of them.
     note: (event) =>
       boundary.run("timeline", () => {
-        journal.note(event);
+        note(event);
         // Both nodes have just met.
         if (event.event === "dcChanged") fetching?.begin();
       }),
-    connect: ({ handle, state }) => {
-      fetching = openPeerEvents(journal, peer, handle, () => state()?.ring?.hasPeer === true);
-      core = state;
+    connect: ({ handle, state, countServed }) => {
+      const source = { node: localNode, peer, ask: handle };
+      fetching = openPeerEvents(journal, peer, handle, {
+        isPeerHere: () => state()?.ring?.hasPeer === true,
+        onAnswer: untilDone(async (clockAheadMs) => {
+          const isDone = await fetchEarlierEvents(journal, { ...source, clockAheadMs });
+          if (isDone) record.forget();
+          return isDone;
+        }),
+      });
+      [core, served] = [state, countServed];
       journal.waitWhile(isBusy);
     },
+    tellEarlier: (after) => tellPeerEvents(journal, peer, after),
     read: (node, query) => {
       if (node === peer) fetching?.begin();
       return journal.read(node, query);
@@ -126,6 +148,26 @@ export function openEvents(
     tell: openEventTeller(journal, localNode),
     isBusy,
     close: () => journal.close(),
+  };
+}
+
+function readFacts(state: AgentState | undefined): KeyedFacts {
+  if (state === undefined || isPartOff(state, "timeline"))
+    throw new Error("the timeline is not available now; see: lbctl status");
+  const { resources } = describeStatus(state, Math.floor(performance.now()));
+  const key = resources.map(({ id, agent, group, clone }) => [id, agent, group, clone]).join(" ");
+  return { facts: outageFacts(state.cib, resources), key };
+}
+
+/** Returns a function that begins `work`, unless that is under way or has succeeded. */
+function untilDone<Given>(work: (given: Given) => Promise<boolean>): (given: Given) => void {
+  let isDue = true;
+  return (given) => {
+    if (!isDue) return;
+    isDue = false;
+    void work(given).then((isDone) => {
+      isDue = !isDone;
+    });
   };
 }
 
@@ -179,22 +221,10 @@ export function openInterruptions(
     const cuts = lists.filter(({ length }) => length >= EVENTS_MAX).map(([first]) => first?.id);
     const isWhole = cuts.length === 0;
     const events = isWhole ? all : all.slice(all.findLastIndex(({ id }) => cuts.includes(id)));
-    const found = findFailover(events, findOutages(events, facts));
+    const found = findFailover(events, findAllOutages(events, facts));
     // The resource seemed to be down only because its state was unknown.
     if (found === null && mayChange && isWhole) known = null;
-    if (found !== null) {
-      const drill = findDrill(events, found.fromWallMs);
-      const isBegin = ({ code, atWallMs }: ClusterEvent): boolean =>
-        code === "drillBegun" && atWallMs === drill?.fromWallMs;
-      known = {
-        resources: listMissed(found),
-        fromWallMs: found.fromWallMs,
-        untilWallMs: found.untilWallMs ?? 0,
-        unsureMs: found.unsureMs,
-        cause: events.find(isBegin) ?? found.chain[0] ?? null,
-        lostHost: found.lostHost,
-      };
-    }
+    if (found !== null) known = toInterruption(events, found);
     // Both nodes log their meeting, so their events are complete up to it.
     const hasMetSince = ({ code, atWallMs }: ClusterEvent): boolean =>
       code === "dcChanged" && atWallMs > (known?.fromWallMs ?? 0);
@@ -225,7 +255,6 @@ const WORDS: Readonly<Record<Exclude<EventName, EventCode>, string>> = {
   agentSaid: "a resource agent says",
   alertFailed: "an alert was not delivered",
   cibDamaged: "the stored configuration is damaged",
-  connectionsReset: "packets were sent to make idle clients of the old host reconnect",
   connectionsUnkept: "connections of clients cannot be held or reset",
   deployerFailed: "lb-deploy has failed",
   diskCleaned: "a leftover file was removed",

@@ -76,7 +76,8 @@ export function runNode(settings: NodeSettings): void {
 async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
   const { settings, requests } = parts;
   const { runFolder, release, log, events } = settings;
-  events.connect({ ...requests, state: () => parts.driver?.state() });
+  const countServed = () => parts.probes?.use((one) => one.countServed());
+  events.connect({ ...requests, state: () => parts.driver?.state(), countServed });
   const link = openLinkQueries(log.write, {
     peerMacs: () => parts.driver?.state().inspections.peerMacs ?? [],
     isPeerHere: () => parts.driver?.state().ring?.hasPeer === true,

@@ -65,7 +65,7 @@ suite("journal", () => {
   test("a peer that is still a member is asked again after a query has failed", async () => {
     let asked = 0;
     const ask = async (): Promise<ApiReply> => ({ kind: "failed", text: `no answer ${++asked}` });
-    openPeerEvents(open("ip1"), "ip2", ask, () => asked < 2).begin();
+    openPeerEvents(open("ip1"), "ip2", ask, { isPeerHere: () => asked < 2 }).begin();
     while (asked < 2) await sleep(10);
     assert.equal(asked, 2);
   }).timeout(60_000);
@@ -206,6 +206,21 @@ suite("journal", () => {
     process.off("unhandledRejection", note);
     assert.deepEqual(rejections, []);
     assert.deepEqual((await here.read("ip2", ALL)).events, []);
+  });
+
+  test("an answer that a pause has delayed does not date the peer's events back", async () => {
+    const [here, there] = [open("ip1"), open("ip2")];
+    there.note(LINK);
+    await there.close();
+    const answers = [openEventTeller(there, "ip2")];
+    const ask = async (): Promise<ApiReply> => {
+      const file = await answers.shift()?.("events", 0);
+      await sleep(100);
+      return file === undefined ? { kind: "failed", text: "" } : { kind: "files", files: [file] };
+    };
+    await new Promise((onAnswer) => openPeerEvents(here, "ip2", ask, { onAnswer }).begin());
+    const [copy, own] = await Promise.all([here, there].map((one) => one.read("ip2", ALL)));
+    assert.equal(copy?.events[0]?.atWallMs, own?.events[0]?.atWallMs);
   });
 
   test("a clock that is set while a query waits moves no event by half of that", async () => {

@@ -1,7 +1,18 @@
 /** The journal: the events of both nodes in files, and their exchange. */
 
-import { appendFile, mkdir, readdir, readFile, rename, rm, stat, truncate } from "node:fs/promises";
-import { join } from "node:path";
+import { statSync } from "node:fs";
+import {
+  appendFile,
+  mkdir,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  stat,
+  truncate,
+  writeFile,
+} from "node:fs/promises";
+import { basename, join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
@@ -41,6 +52,11 @@ const RETRY_MS = 2000;
 const STALL_MS = 1000;
 /** Longest time for the last events at the end of the process. */
 const CLOSE_MAX_MS = 500;
+const LIMITS = { allMax: FILES_MAX_BYTES, oneMax: FILE_MAX_BYTES };
+/** An empty file beside this node's events. Its time of modification is the last sign of life. */
+const ALIVE_FILE = "alive";
+/** Older events of this node are gathered here, until all have come. */
+const EARLIER_FOLDER = ".earlier";
 
 export interface JournalPorts {
   readonly folder: string;
@@ -76,6 +92,7 @@ export class Journal {
   /** Time at which the present failure was last logged; null: writing works. */
   #failedAtMs: number | null = null;
   #keptCount = 0;
+  #isMarking = false;
 
   constructor(ports: JournalPorts) {
     this.#ports = ports;
@@ -95,6 +112,51 @@ export class Journal {
     this.#add(node, events);
     this.#onKept(events);
     return this.#writeUnwritten();
+  }
+
+  /**
+   * Puts older events of this node before its own: all or none. `readPage` gives those after a
+   * number, none at the end, and null if it fails. False: it has failed. Never rejects.
+   */
+  async prepend(
+    readPage: (after: number) => Promise<readonly ClusterEvent[] | null>,
+  ): Promise<boolean> {
+    const folder = join(this.#ports.folder, EARLIER_FOLDER);
+    const files = new EventFiles(folder, LIMITS);
+    const write = (act: () => Promise<void>) => this.#inTurn(() => act().then(() => true), false);
+    const clear = () => rm(folder, { recursive: true, force: true });
+    let after = 0;
+    for (;;) {
+      const page = await readPage(after);
+      if (page === null) return false;
+      const last = page.at(-1);
+      if (last === undefined) break;
+      if (after === 0 && !(await write(clear))) return false;
+      if (!(await write(() => files.append(page)))) return false;
+      after = eventNumber(last);
+    }
+    if (after === 0) return true;
+    this.#keptCount += 1;
+    return write(() => files.moveTo(join(this.#ports.folder, this.#ports.node)).then(clear));
+  }
+
+  /** Notes that this agent still runs, which a quiet pair has no event for. Returns at once. */
+  markAlive(): void {
+    if (this.#isMarking) return;
+    this.#isMarking = true;
+    const file = join(this.#ports.folder, this.#ports.node, ALIVE_FILE);
+    void this.#inTurn(() => writeFile(file, "", { mode: FILE_MODE }), undefined).then(() => {
+      this.#isMarking = false;
+    });
+  }
+
+  /** The wall-clock time of the last such note; null: there is none. */
+  readAlive(): number | null {
+    try {
+      return Math.floor(statSync(join(this.#ports.folder, this.#ports.node, ALIVE_FILE)).mtimeMs);
+    } catch {
+      return null; // The time since the last event then counts as not recorded.
+    }
   }
 
   /** Grows whenever events have been kept, of either node. */
@@ -235,8 +297,7 @@ export class Journal {
 
   #filesOf(node: NodeName): EventFiles {
     const folder = join(this.#ports.folder, node);
-    const limits = { allMax: FILES_MAX_BYTES, oneMax: FILE_MAX_BYTES };
-    const files = this.#files.get(node) ?? new EventFiles(folder, limits);
+    const files = this.#files.get(node) ?? new EventFiles(folder, LIMITS);
     this.#files.set(node, files);
     return files;
   }
@@ -416,6 +477,12 @@ export class EventFiles {
     return events.reverse();
   }
 
+  /** Moves the files into a folder of later events. The newest go first, so that no gap opens. */
+  async moveTo(folder: string): Promise<void> {
+    for (const { path } of (await this.#list()).toReversed())
+      await rename(path, join(folder, basename(path)));
+  }
+
   /** A file of a former agent may end in half a line, so a new line is started. */
   async #begin(first: ClusterEvent): Promise<{ readonly path: string; readonly size: number }> {
     await mkdir(this.#folder, { recursive: true, mode: FOLDER_MODE });
@@ -502,9 +569,11 @@ async function pack(path: string): Promise<void> {
 
 /** Time for which a query waits for an event: less than the asking node waits for an answer. */
 const WAIT_MAX_MS = 60_000;
-const EVENTS_AT_ONCE = 100;
+export const EVENTS_AT_ONCE = 100;
 /** A message between the nodes has to stay small; one event is never cut. */
 const ANSWER_CHARACTERS_MAX = 30_000;
+/** The four times of a query and its answer are whole milliseconds. */
+const ROUNDING_MS = 3;
 
 /**
  * The clock of the answering node when the query came, and when it was answered. Both use the
@@ -548,7 +617,8 @@ export function openEventTeller(
   };
 }
 
-function linesOf(events: readonly ClusterEvent[]): readonly string[] {
+/** The first of these events that fit into one answer, as lines. */
+export function linesOf(events: readonly ClusterEvent[]): readonly string[] {
   const lines = events.map(encodeEvent);
   let length = 0;
   const end = lines.findIndex((line) => {
@@ -564,13 +634,21 @@ export interface PeerEvents {
   begin(): void;
 }
 
+/** What the fetcher asks and tells beside its queries. */
+interface PeerHooks {
+  readonly isPeerHere?: () => boolean;
+  /** Called after each answer, with the time by which the peer's clock is ahead. */
+  readonly onAnswer?: (clockAheadMs: number) => void;
+}
+
 /** Opens the fetcher; `ask` passes a request to the core and never rejects. */
 export function openPeerEvents(
   journal: Journal,
   peer: NodeName,
   ask: (request: ApiRequest) => Promise<ApiReply>,
-  isPeerHere: () => boolean = () => false,
+  { isPeerHere = () => false, onAnswer }: PeerHooks = {},
 ): PeerEvents {
+  let clockAheadMs = 0;
   let isAsking = false;
   let retry: NodeJS.Timeout | undefined;
   const fetchAll = async (): Promise<void> => {
@@ -584,9 +662,14 @@ export function openPeerEvents(
         if (isPeerHere()) retry = setTimeout(begin, RETRY_MS).unref();
         return;
       }
-      const events = readAnswer(reply.files[0]?.text ?? "", performance.now() - askedAt);
-      if (events === null) return; // The answer is damaged.
+      const answer = readAnswer(reply.files[0]?.text ?? "");
+      if (answer === null) return; // It is damaged.
+      clockAheadMs = measureClock(answer.times, performance.now() - askedAt, clockAheadMs);
+      const events = answer.events.map((event) => {
+        return { ...event, atWallMs: event.atWallMs - clockAheadMs, clockAheadMs };
+      });
       await withinMs(journal.keep(peer, events), STALL_MS);
+      onAnswer?.(clockAheadMs);
       const last = events.at(-1);
       if (last !== undefined) after = eventNumber(last);
     }
@@ -602,22 +685,27 @@ export function openPeerEvents(
   return { begin };
 }
 
-/** The events with their times on this node's clock; null: not an answer. */
-function readAnswer(text: string, waitedMs: number): readonly ClusterEvent[] | null {
+/** Null: not an answer. */
+function readAnswer(text: string) {
   const [first = "", ...lines] = text.split("\n");
   const times = readTimes(first);
-  if (times === null) return null;
-  // The way there and the way back take about the same time.
-  const nowWallMs = Date.now();
-  const there = times.askedAtWallMs - (nowWallMs - waitedMs);
-  const back = times.answeredAtWallMs - nowWallMs;
-  const clockAheadMs = Math.round((there + back) / 2);
   const events = lines.map(decodeEvent).filter((event) => event !== null);
   // A line that cannot be read now will not be readable next time either.
-  if (events.length < lines.length) return null;
-  return events.map((event) => {
-    return { ...event, atWallMs: event.atWallMs - clockAheadMs, clockAheadMs };
-  });
+  return times === null || events.length < lines.length ? null : { times, events };
+}
+
+/**
+ * How far the peer's clock is ahead. An answer gives only bounds, which are wide if a host was
+ * paused meanwhile. So the known value stays while it is within them, and hosts whose clocks agree
+ * give each event the same time.
+ */
+function measureClock(times: AnswerTimes, waitedMs: number, knownMs: number): number {
+  const nowWallMs = Date.now();
+  const mostMs = times.askedAtWallMs - (nowWallMs - waitedMs);
+  const leastMs = times.answeredAtWallMs - nowWallMs;
+  const isWithin = knownMs >= leastMs - ROUNDING_MS && knownMs <= mostMs + ROUNDING_MS;
+  // The way there and the way back usually take about the same time.
+  return isWithin ? knownMs : Math.round((leastMs + mostMs) / 2);
 }
 
 function readTimes(line: string): AnswerTimes | null {

@@ -29,6 +29,7 @@ const EVENTS: Readonly<Record<ShellEventName, Reported | null>> = {
   agentSaid: { what: "a resource had a problem" },
   agentStarted: null,
   alertFailed: null, // alert-fails
+  certificatesDeployed: null,
   cibDamaged: null, // disk-failed
   connectionsReset: null,
   connectionsUnkept: { what: "client connections could not be held or reset" },
@@ -61,6 +62,7 @@ const EVENTS: Readonly<Record<ShellEventName, Reported | null>> = {
   rehearsalFailed: { what: "the dry run of a takeover failed" },
   restartFailed: { what: "lb-agent could not restart itself" },
   routesUnkept: { what: "routes from a virtual address could not be restored" },
+  standbyJudged: null,
   storeRefused: { what: "lb-agent has started without a file", until: "agentFailed" },
   unitBack: null,
   unitStops: null,

@@ -36,7 +36,7 @@ suite("the pair behind the page", () => {
       await new Promise((resolve) => setImmediate(resolve));
       return asked;
     };
-    assert.deepEqual(await told(1, "0.1.0"), ["timeline", "config", "drill"]);
+    assert.deepEqual(await told(1, "0.1.0"), ["timeline", "config", "drill", "timeline"]);
     assert.deepEqual([facts.timeline?.length, facts.past?.length, facts.problem], [1, 1, ""]);
     assert.deepEqual(await told(1, "0.1.0"), []);
     // Nothing was an outage or a drill, so the former ones are the same.

@@ -73,6 +73,9 @@ function openReads(lbctl: Lbctl, report: Report): (status: PairStatus) => void {
   const followPast = follow(report, async () => ({
     past: await readJson("drill", "history", "--all"),
   }));
+  const followMonth = follow(report, async () => ({
+    month: await readJson("timeline", "--summary", "--since", "30d"),
+  }));
   const followCertificates = follow(report, () => readCertificates(lbctl));
   let [eventsKept, files] = [-1, ""];
   const followTimeline = follow(report, async () => {
@@ -80,6 +83,7 @@ function openReads(lbctl: Lbctl, report: Report): (status: PairStatus) => void {
     const { events, outages, lines }: PrintedTimeline = await readJson("timeline");
     const lastOf = (codes: RegExp) => events.findLast(({ code }) => codes.test(code))?.id;
     followPast(JSON.stringify([outages, lastOf(/^drill/)]));
+    followMonth(JSON.stringify(outages));
     followCertificates(files && `${files} ${lastOf(/^(?:certificate|deploymentEnded)/)}`);
     return { timeline: lines, timelineAsOf };
   });
@@ -170,6 +174,8 @@ export interface PairFacts {
   readonly timelineAsOf: number;
   /** Drills and outages of the last 90 days, newest first. */
   readonly past: readonly PastFailover[] | null;
+  /** The summary of the last 30 days, as of the last outage or the loading of the page. */
+  readonly month: { readonly headline: string; readonly untilWallMs: number } | null;
   /** Read only where the buttons depend on it. */
   readonly cib: Cib | null;
   /** The end of each certificate of this host, by its file. */
@@ -185,6 +191,7 @@ export const NO_FACTS: PairFacts = {
   timeline: null,
   timelineAsOf: -1,
   past: null,
+  month: null,
   cib: null,
   certificates: new Map(),
   problem: "",

@@ -59,6 +59,12 @@ export function renderPage({ pair, task, room }: PageFacts, actions: Actions): J
       renderWatch(status, pair.certificates, clock),
       h("section", { class: "card", "aria-labelledby": "outages" }, [
         h("h2", { id: "outages" }, "How long clients were without service"),
+        pair.month &&
+          h(
+            "p",
+            {},
+            `In the 30 days until ${clock.time(pair.month.untilWallMs)}: ${pair.month.headline}`,
+          ),
         pair.past === null ? renderReading(pair) : drawOutages(pair.past, plot),
       ]),
     ]),

@@ -9,7 +9,7 @@ import {
   type ServiceError,
 } from "@grpc/grpc-js";
 import {
-  findOutages,
+  findAllOutages,
   type Outage,
   orderEvents,
   outageFacts,
@@ -380,7 +380,7 @@ export async function readHistory(agent: AgentClient, sinceMs: number): Promise<
   );
   // A wrong clock may have dated older events into this period; ordering corrects their times.
   const events = orderEvents(lists).filter(({ atWallMs }) => atWallMs >= sinceMs);
-  return { events, outages: findOutages(events, outageFacts(cib, status.resources)) };
+  return { events, outages: findAllOutages(events, outageFacts(cib, status.resources)) };
 }
 
 /** Reads, page by page, a node's events since `sinceMs` that follow the event `after`. */

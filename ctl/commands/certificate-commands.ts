@@ -11,7 +11,7 @@ import {
 import { visibleLine } from "../../base/index.ts";
 import { askDeployer } from "../../proto/ask-deployer.ts";
 import { badUsage, failed, refused, unreachable } from "../ctl-error.ts";
-import type { Session } from "../session.ts";
+import { type Session, whoAsks } from "../session.ts";
 import { type Call, isRoot } from "./call.ts";
 import { type CommandSpec, FORMAT } from "./command-kit.ts";
 import { listUnitServers, refuseUnit } from "./resources/unit-advice.ts";
@@ -86,6 +86,7 @@ export async function askCertificates(
   const request: CertificateRequest = {
     ...wanted,
     kind: "certificates",
+    ...(wanted.cause === "command" && { by: whoAsks() }),
     resources: servers.map(({ id }) => id),
   };
   const report = await askDeployer<CertificateReport>(

@@ -2,6 +2,7 @@
 
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
 import { hideSecrets, visibleLine } from "../../base/index.ts";
+import { askNode } from "../agent-client/ask-node.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError, EXIT, isUnreachable, orError, refused } from "../ctl-error.ts";
 import { replaceFile } from "../host/cluster-texts.ts";
@@ -118,12 +119,17 @@ async function runMetrics(session: Session, file: string | undefined): Promise<v
     else replaceFile(file, text, READABLE_MODE);
   };
   try {
-    const status = await session.withAgent((agent) => agent.getStatus());
+    const { status, totals } = await session.withAgent(async (agent) => {
+      const status = await agent.getStatus();
+      const told = await orError(askNode(agent, status.localNode, { kind: "totals" }));
+      return { status, totals: told instanceof CtlError ? {} : { totals: told } };
+    });
     const hasDown =
       status.findings.some(({ code }) => code === "backend-down") ||
       status.clients?.backends?.some(({ state }) => state === "failing");
     const backends = hasDown ? await session.withAgent((agent) => readKnown(agent, status)) : null;
-    write({ status, certificates: await readCertificates(status), ...(backends && { backends }) });
+    const certificates = await readCertificates(status);
+    write({ status, certificates, ...totals, ...(backends && { backends }) });
   } catch (error) {
     if (isUnreachable(error)) write(null);
     throw error;

@@ -164,6 +164,15 @@ suite("lbctl timeline, and explain of the past", () => {
       ],
     ],
     [
+      // The outage began at 00:01:30.
+      ["explain", "--at", "1970-01-01T00:01Z"],
+      [
+        "web failed on ip1 at …: not running.",
+        "The cluster started web again on ip1, because it had failed.",
+        "Clients were without web for 0.1 s, until ….",
+      ],
+    ],
+    [
       ["explain", "--at", "1970-01-01T00:01:00Z"],
       [
         "ip2 stopped answering at …: no heartbeat arrived for 1.0 s.",
@@ -264,6 +273,74 @@ suite("lbctl timeline, and explain of the past", () => {
       "Clients have been without a for 10 s so far.",
     ]);
   });
+
+  test("who was hit: the counts, and an estimate of the requests that no server saw", async () => {
+    const now = Date.now();
+    const loss = "reason=tokenLost silentForMs=1900 peer=ip2 peerHad=a answersLastMinute=1200";
+    const told = await explained(
+      `${now - 9000} ip1 ringChanged ${loss}`,
+      `${now - 8900} ip1 ${ended("start", "a")}`,
+      `${now - 8700} ip1 connectionsReset count=6`,
+    );
+    assert.deepEqual(told.slice(-2), [
+      "Counted: 6 reset connections.",
+      "The site had answered 1200 requests in the minute before. " +
+        "At that rate, about 40 failed or had to wait.",
+    ]);
+  });
+
+  test("errors for some clients are explained as such", async () => {
+    const now = Date.now();
+    const fault = "node=ip1 cause=answers outcome=failing name=/app/ detail=100 failedMsAgo=4000";
+    const told = await explained(
+      `${now - 70_000} ip1 clientConditionChanged condition=partial ${fault}`,
+      `${now - 14_000} ip1 clientConditionChanged before=partial failedRequests=197`,
+    );
+    assert.deepEqual(told, [
+      "A fault began at …, or soon after: /app/ fails on ip1.",
+      "The fault ended.",
+      "Some clients were without service for up to 60 s, until ….",
+      "Counted: 197 failed requests.",
+    ]);
+  });
+
+  test("--until leaves out what came later, and an outage at that time is open", async () => {
+    const line = "timeline --since 1970-01-01T00:00:10Z --until 1970-01-01T00:00:20.050Z";
+    const { out } = await runWithAgent(line, agentWith(EVENTS));
+    assert.deepEqual(withoutTimes(out).slice(-3), [
+      "…  ip1      vip started",
+      "…  clients  were without vip for 1.0 s",
+      "…  clients  without web since …",
+    ]);
+  });
+
+  test("a summary has all pages of its outages, and never rounds up to 100 %", async () => {
+    const outage = { fromWallMs: 5000, untilWallMs: 5001, outageMs: 1, unsureMs: 0, resources: [] };
+    const told = { cause: "a crash", isPlanned: false, isPartial: false, failedRequests: null };
+    const times = { servedMs: 43_199_998, outageMs: 2, unknownMs: 43_200_000, withoutStandbyMs: 0 };
+    const counts = { outageCount: 2, failedRequests: 0, resetConnections: 2 };
+    const outages = [{ ...outage, ...told, resetConnections: 1 }];
+    const query = async () =>
+      JSON.stringify({ ...times, plannedMs: 0, partialMs: 0, ...counts, outages });
+    const { out } = await runWithAgent("timeline --summary", { query });
+    assert.equal(
+      out.split("\n")[1],
+      "Clients were served 99.999 % of the recorded time. " +
+        "The record covers only 12 h, or 50 % of the period.",
+    );
+    assert.equal(out.match(/: a crash \(1 reset connection\)$/gm)?.length, 2);
+  });
+
+  for (const [line, expected] of [
+    ["--since 1h --until 2h", "--until '2h': expected a time after that of --since '1h'"],
+    ["--until 1h --follow", "--follow cannot be used with --until"],
+    ["--summary --since 2999-01-01", "--since '2999-01-01': expected a time in the past"],
+  ]) {
+    test(`${line} is refused`, async () => {
+      const { exitCode, err } = await runWithAgent(`timeline ${line}`, agentWith([]));
+      assert.deepEqual([exitCode, err], [2, `Error: ${expected}`]);
+    });
+  }
 
   test("without an interruption it says so", async () => {
     const { out } = await runWithAgent("explain --last-failover", agentWith([]));

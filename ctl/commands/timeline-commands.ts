@@ -1,13 +1,17 @@
 /** `lbctl timeline`, and the answers of `lbctl explain` about the past. */
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  countClientLosses,
   findCauses,
   findDrill,
   findFailover,
   isCommand,
   isQuickRepair,
+  listClientLosses,
   listFailovers,
+  type Period,
 } from "../../agent/core/journal/index.ts";
+import { askNode } from "../agent-client/ask-node.ts";
 import { type History, readHistory } from "../agent-client/connect.ts";
 import { refused } from "../ctl-error.ts";
 import { pageOf } from "../render/shown-line.ts";
@@ -25,11 +29,20 @@ const SEARCHED_DAYS = [1, 31, 1000];
 /** Extra time read before a period, because the cause of an outage may precede it. */
 const AROUND_MS = 3_600_000;
 
+/** Options that exclude each other. */
+const CLASHES = [
+  ["follow", "until"],
+  ["follow", "summary"],
+  ["full", "summary"],
+] as const;
+
 export const TIMELINE_COMMAND: CommandSpec = {
   name: "timeline",
   summary: "show what happened on both nodes, why, and how long clients were without service",
   options: [
     ["--since <time>", "start time: 1h, 10:41 or '2026-12-23 10:41'; by default the last day"],
+    ["--until <time>", "end time, in the same forms; by default now"],
+    ["--summary", "show the share of time in which clients were served, and each outage"],
     ["--follow", "keep showing new events"],
     ["--full", "show every event in full detail"],
     FORMAT,
@@ -38,10 +51,12 @@ export const TIMELINE_COMMAND: CommandSpec = {
 };
 
 async function showTimeline(call: Call): Promise<void> {
-  const since = call.text("since");
-  const now = Date.now();
-  const sinceMs = since === undefined ? now - DAY_MS : parseMoment("--since", since, now);
-  const showNews = await openNews(call);
+  const clash = CLASHES.find((pair) => pair.every((name) => call.has(name)));
+  if (clash !== undefined) throw refused(`--${clash[0]} cannot be used with --${clash[1]}`);
+  const period = parsePeriod(call);
+  if (call.has("summary")) return showSummary(call, period);
+  const { fromWallMs: sinceMs, untilWallMs } = period;
+  const showNews = await openNews(call, untilWallMs);
   if (!call.has("follow")) {
     return call.withAgent(async (agent) => showNews(await readHistory(agent, sinceMs)));
   }
@@ -55,8 +70,38 @@ async function showTimeline(call: Call): Promise<void> {
   });
 }
 
-/** Returns a function that shows what it has not shown before. */
-async function openNews(call: Call): Promise<(history: History) => void> {
+/** The end is infinite without `--until`. */
+function parsePeriod(call: Call): Period {
+  const [since, until, now] = [call.text("since"), call.text("until"), Date.now()];
+  const untilWallMs = until === undefined ? Infinity : parseMoment("--until", until, now);
+  const fromWallMs =
+    since === undefined ? Math.min(now, untilWallMs) - DAY_MS : parseMoment("--since", since, now);
+  if (fromWallMs >= untilWallMs)
+    throw refused(`--until '${until}': expected a time after that of --since '${since}'`);
+  if (call.has("summary") && fromWallMs >= now)
+    throw refused(`--since '${since}': expected a time in the past`);
+  return {
+    fromWallMs,
+    untilWallMs: call.has("summary") ? Math.min(now, untilWallMs) : untilWallMs,
+  };
+}
+
+function showSummary(call: Call, period: Period): Promise<void> {
+  return call.withAgent(async (agent) => {
+    const { localNode } = await agent.getStatus();
+    const ask = (skip: number) => askNode(agent, localNode, { kind: "summary", ...period, skip });
+    let summary = await ask(0);
+    while (summary.outages.length < summary.outageCount) {
+      const page = await ask(summary.outages.length);
+      summary = { ...page, outages: [...summary.outages, ...page.outages] };
+    }
+    const { renderSummary, withShares } = await import("../render/history/render-summary.ts");
+    call.show(withShares(period, summary), (shown) => renderSummary(inLines(shown)));
+  });
+}
+
+/** Returns a function that shows what it has not shown before, up to `untilMs`. */
+async function openNews(call: Call, untilMs: number): Promise<(history: History) => void> {
   const isFull = call.has("full");
   const isFollowing = call.has("follow");
   const { listLines, renderLines } = await import("../render/history/render-timeline.ts");
@@ -67,8 +112,14 @@ async function openNews(call: Call): Promise<(history: History) => void> {
   let day = "";
   let otherwise = "Nothing happened in this period";
   return (history) => {
-    const { events, outages } = withCauses(history);
-    const all = listLines(inLines(history.events), inLines(history.outages), { isFull });
+    // Later events tell how long an outage lasted, and what became of a deployment.
+    const isWithin = ({ atWallMs }: { readonly atWallMs: number }) => atWallMs < untilMs;
+    const events = withCauses(history.events).filter(isWithin);
+    const outages = history.outages.filter(({ fromWallMs }) => fromWallMs < untilMs);
+    const asThen = outages.map((one) =>
+      (one.untilWallMs ?? 0) < untilMs ? one : { ...one, untilWallMs: null, endedBy: null },
+    );
+    const all = listLines(inLines(history.events), inLines(asThen), { isFull }).filter(isWithin);
     const lines = takeNew(known.lines, all, ({ key }) => key);
     const facts = { events: takeNew(known.events, events, ({ id }) => id), outages, lines };
     const news = call.isJson() ? [...facts.events, ...lines] : lines;
@@ -94,20 +145,17 @@ function takeNew<Each>(
   return news;
 }
 
-/** The history for JSON output: each event has the id of the event that caused it. */
-function withCauses({ events, outages }: History) {
+/** The events for JSON output: each has the id of the event that caused it. */
+function withCauses(events: History["events"]) {
   const causes = findCauses(events);
-  return {
-    events: events.map((event) => ({ ...event, cause: causes.get(event.id) ?? null })),
-    outages,
-  };
+  return events.map((event) => ({ ...event, cause: causes.get(event.id) ?? null }));
 }
 
 /** Explains the last outage, or with `--at` the last one that had begun by then. */
 export function explainPast(call: Call): Promise<void> {
   const now = Date.now();
   const given = call.text("at");
-  const atMs = given === undefined ? now : parseMoment("--at", given, now);
+  const atMs = given === undefined ? now : parseMoment("--at", given, now) + spanMs(given);
   return call.withAgent(async (agent) => {
     for (const days of SEARCHED_DAYS) {
       const { events, outages } = await readHistory(agent, atMs - days * DAY_MS - AROUND_MS);
@@ -119,17 +167,29 @@ export function explainPast(call: Call): Promise<void> {
       const at = isCommand(all[other]?.chain[0]) ? all.length - 1 : other;
       const failover = all[at] ?? last;
       const repairs = at === -1 ? 0 : all.length - 1 - at;
-      const later = `\nLater repairs of less than a second: ${repairs}. See: lbctl timeline`;
-      const { renderFailover } = await import("../render/history/render-failover.ts");
+      const later = `Later repairs of less than a second: ${repairs}. See: lbctl timeline`;
+      const { renderFailover, renderLosses } = await import("../render/history/render-failover.ts");
       const drill = findDrill(events, failover.fromWallMs);
-      const text = renderFailover(inLines(failover), now, inLines(drill)) + (repairs ? later : "");
-      const facts = { sentences: text.split("\n"), ...failover };
+      const losses = countClientLosses(listClientLosses(events), failover);
+      const text = [
+        renderFailover(inLines(failover), now, inLines(drill)),
+        ...renderLosses(failover, losses, now),
+        ...(repairs ? [later] : []),
+      ].join("\n");
+      const facts = { sentences: text.split("\n"), ...failover, ...losses };
       call.show(facts, () => pageOf(text));
       return;
     }
     const none = "The service has not been interrupted, as far as both nodes know.";
     call.show({ sentences: [none] }, () => none);
   });
+}
+
+/** `10:41` stands for that whole minute, as in the status. So do a second and a day. */
+function spanMs(moment: string): number {
+  const parts = /\d\d?(?::\d\d)+/.exec(moment)?.[0].split(":").length;
+  if (parts === undefined) return moment.includes("-") ? DAY_MS - 1 : 0;
+  return parts === 2 ? 59_999 : 999;
 }
 
 const UNIT_MS: Readonly<Record<string, number>> = {

@@ -106,7 +106,10 @@ export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   metrics: [
     ["metrics --to /var/lib/prometheus/node-exporter/lb-cluster.prom", "for node_exporter"],
   ],
-  timeline: [["timeline --since 1h", "what happened in the last hour"]],
+  timeline: [
+    ["timeline --since 1h", "what happened in the last hour"],
+    ["timeline --summary --since 30d", "the availability and the outages of a month"],
+  ],
   config: [
     ["config backup /root/pair.backup", "save what a restore of the pair needs"],
     ["config restore 41", "undo every change made after number 41 of config history"],

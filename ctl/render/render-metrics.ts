@@ -1,11 +1,12 @@
 /** The metrics of a cluster, in the text format of Prometheus. */
 import { RATING_LEVELS, ratePair } from "../../agent/core/inspection/index.ts";
+import { isPlanned } from "../../agent/core/journal/index.ts";
 import {
   CLIENT_CONDITIONS,
   type ClusterStatus,
-  type EventCode,
   FINDING_CODES,
   type HeartbeatCounters,
+  type PeriodTotals,
   type ReadinessStatus,
 } from "../../agent/core/model/index.ts";
 import type { BackendList } from "./render-backends.ts";
@@ -55,6 +56,8 @@ export interface ClusterFacts {
   }[];
   /** Absent while the status knows of no backend that is down. */
   readonly backends?: BackendList;
+  /** The sums of the whole record; absent: the agent has not told them in time. */
+  readonly totals?: PeriodTotals;
 }
 
 /** Null: the agent of this host does not answer. */
@@ -75,13 +78,6 @@ const OTHER_COUNTERS: ReadonlySet<string> = new Set<keyof HeartbeatCounters | "e
 const LEVELS = ["served", "degraded", "failing", "unknown", "maintenance"] as const;
 const GROUP_STATES = ["ok", "failing", "maintenance", "unknown"] as const;
 const ANSWERS = ["good", "bad"] as const;
-
-/** Events that mark an interruption as requested. */
-const ASKED_FOR: ReadonlySet<string> = new Set<EventCode>([
-  "commandGiven",
-  "cibCommitted",
-  "drillBegun",
-]);
 
 /** All metrics, in the order in which they are printed. */
 export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
@@ -199,8 +195,22 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
   gauge(
     "last_interruption_planned",
     "1: the last interruption was requested, as in a drill.",
-    ({ lastInterruption: last }) =>
-      last ? [[{}, Number(ASKED_FOR.has(last.cause?.code ?? ""))]] : [],
+    ({ lastInterruption: last }) => (last ? [[{}, Number(isPlanned(last))]] : []),
+  ),
+  total("outages_total", "Outages on record.", "outageCount"),
+  total("outage_seconds_total", "Their length, as an upper bound.", "outageMs", 1000),
+  total("served_seconds_total", "Recorded time in which clients were served.", "servedMs", 1000),
+  total(
+    "without_standby_seconds_total",
+    "Recorded time in which no standby was ready to take over.",
+    "withoutStandbyMs",
+    1000,
+  ),
+  total("failed_requests_total", "Errors that clients got during outages.", "failedRequests"),
+  total(
+    "reset_connections_total",
+    "Connections of clients that a takeover or the end of a drain has reset.",
+    "resetConnections",
   ),
   gauge(
     "ring_sequence",
@@ -269,6 +279,11 @@ function gauge(name: string, help: string, read: Read): Metric<Facts> {
 
 function counter(name: string, help: string, read: Read): Metric<Facts> {
   return describe("counter", name, help, read);
+}
+
+/** A counter that is one of the sums of `lbctl timeline --summary`, divided by `per`. */
+function total(name: string, help: string, sum: keyof PeriodTotals, per = 1): Metric<Facts> {
+  return counter(name, help, (_status, { totals }) => (totals ? [[{}, totals[sum] / per]] : []));
 }
 
 function describe(type: Metric<Facts>["type"], name: string, help: string, read: Read) {

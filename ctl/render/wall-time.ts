@@ -31,7 +31,11 @@ export function renderReadable(durationMs: number): string {
 
 /** The time since `atWallMs`, in whole seconds: `12 s ago`, `1 min 30 s ago`. */
 export function renderAge(atWallMs: number, nowWallMs: number): string {
-  const ageMs = Math.max(0, nowWallMs - atWallMs);
-  const age = renderReadable(Math.round(ageMs / 1000) * 1000);
-  return `${age.replace(/[dhms]/g, (unit) => (unit === "m" ? " min " : ` ${unit} `))}ago`;
+  return `${renderDuration(Math.max(0, nowWallMs - atWallMs))} ago`;
+}
+
+/** A duration in whole seconds: `12 s`, `1 min 30 s`. */
+export function renderDuration(durationMs: number): string {
+  const readable = renderReadable(Math.round(durationMs / 1000) * 1000);
+  return readable.replace(/[dhms]/g, (unit) => (unit === "m" ? " min " : ` ${unit} `)).trimEnd();
 }

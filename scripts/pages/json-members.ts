@@ -4,7 +4,7 @@
  * without a text does not compile.
  */
 import type { Failover } from "../../agent/core/journal/index.ts";
-import type { ClusterEvent } from "../../agent/core/model/index.ts";
+import type { ClusterEvent, SummaryOutage } from "../../agent/core/model/index.ts";
 import type { Activity } from "../../ctl/commands/active-host/judge-activity.ts";
 import type { printedFinding } from "../../ctl/commands/asking/simulate-commands.ts";
 import type { ReportedFinding } from "../../ctl/doctor/doctor-finding.ts";
@@ -12,6 +12,7 @@ import type { Examination } from "../../ctl/doctor/render-doctor.ts";
 import type { Interruption, ProbeSummary } from "../../ctl/drill/probe-page.ts";
 import type { PastFailover } from "../../ctl/drill/render-drill.ts";
 import type { DrillReport } from "../../ctl/drill/run-drill.ts";
+import type { Losses, ShownSummary } from "../../ctl/render/history/render-summary.ts";
 import type { BackendList, BackendOnHost, ShownBackend } from "../../ctl/render/render-backends.ts";
 import type {
   DescribedSimulation,
@@ -48,6 +49,7 @@ export function listPrintedObjects(): readonly PrintedObject[] {
     { of: "lbctl explain", members: EXPLANATION },
     { of: "lbctl explain --last-failover", members: FAILOVER },
     { of: "lbctl timeline", members: withEntries(TIMELINE, "events", EVENT) },
+    { of: "lbctl timeline --summary", members: withEntries(SUMMARY, "outages", SUMMARY_OUTAGE) },
     { of: "lbctl doctor", members: withEntries(EXAMINATION, "findings", DOCTOR_FINDING) },
     { of: "lbctl config history", members: entriesOf(KEPT) },
     { of: "lbctl drill run", members: DRILL },
@@ -149,7 +151,12 @@ const EXPLANATION: Texts<
   recheckAtWallMs: "when time alone changes something, or null",
 };
 
-const FAILOVER: Texts<Failover & { readonly sentences: readonly string[] }> = {
+const LOSSES: Texts<Losses> = {
+  failedRequests: "the [errors that clients got](timeline.md#who-was-hit); null: none were counted",
+  resetConnections: "the same for their connections",
+};
+
+const FAILOVER: Texts<Failover & Losses & { readonly sentences: readonly string[] }> = {
   sentences: "the text; without an interruption there is one sentence, and no other member",
   outages: "the members of `outages` of `lbctl timeline`",
   fromWallMs: "the last moment at which all was well",
@@ -158,6 +165,37 @@ const FAILOVER: Texts<Failover & { readonly sentences: readonly string[] }> = {
   chain: "the events that belong to it, from the first cause on",
   lostHost:
     "null, or [what became of the host](timeline.md#a-crash-or-a-pause) that was taken over",
+  ...LOSSES,
+};
+
+const SUMMARY: Texts<ShownSummary> = {
+  fromWallMs: "the beginning of the [period](timeline.md#the-summary-of-a-period)",
+  untilWallMs: "its end, which is never in the future",
+  headline: "the two shares in words",
+  servedShare: "from 0 to 1, of the recorded time; null: nothing is recorded",
+  recordedShare: "from 0 to 1, of the period",
+  servedMs: "the time in which clients were served",
+  outageMs: "the time of all outages",
+  unknownMs: "the time that is not recorded; these three add up to the period",
+  plannedMs: "the part of `outageMs` that a command or a drill has caused",
+  partialMs: "the part of `outageMs` in which only some clients failed",
+  withoutStandbyMs: "the recorded time in which no standby was ready",
+  outageCount: "the number of outages",
+  failedRequests: "the errors that were counted",
+  resetConnections: "the connections that were reset, also outside of outages",
+  outages: "all that reach into the period, oldest first",
+};
+
+const SUMMARY_OUTAGE: Texts<SummaryOutage> = {
+  fromWallMs: "the last moment at which all was well",
+  untilWallMs: "when all was well again, or null",
+  outageMs: "its length within the period",
+  unsureMs: "the part of that in which clients may have been served",
+  resources: "what clients were without",
+  cause: "in words",
+  isPlanned: "true: a command or a drill has caused it",
+  isPartial: "true: only some clients failed",
+  ...LOSSES,
 };
 
 const TIMELINE = {

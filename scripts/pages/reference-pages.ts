@@ -222,6 +222,7 @@ const STATUS_MEMBERS = [
       "(an event in the format of `lbctl timeline`) and " +
       "[`lostHost`](timeline.md#a-crash-or-a-pause)",
   ],
+  ["`latestChange`", "null, or the event of the [latest change](timeline.md#changes) of any kind"],
   ["`eventsKept`", "changes whenever `lbctl timeline` has something new"],
 ];
 

@@ -32,6 +32,8 @@ export interface Parties {
     step: Step,
     input: Steps[Step][0] & Pick<Asked, "paths">,
   ) => Promise<Steps[Step][1]>;
+  /** Adds the event `certificatesDeployed` to the timeline. */
+  readonly log: (fields: Readonly<Record<string, string | number>>) => void;
 }
 
 type Paths = CertificateSurvey["paths"];
@@ -82,9 +84,24 @@ export async function leadExchange(
     if (end.isDown) break;
   }
   const isCut = ends.some(({ isDown }) => isDown);
+  const news = describeNews(request, plan.moves, outcome.changed);
+  const hasFailed = String(ends.some(({ failures }) => failures.length > 0));
+  if (news !== null) parties.log({ ...news, hasFailed });
   const all = (part: "lines" | "warnings" | "failures") =>
     [...(isCut && part === "lines" ? [] : [report]), ...ends].flatMap((one) => one[part]);
   return { ...report, lines: all("lines"), warnings: all("warnings"), failures: all("failures") };
+}
+
+/** A certificate is news once: not for a host that gets it later, or in a copy of its file. */
+function describeNews(request: Exchange, moves: readonly Move[], changed: readonly string[]) {
+  const sources = moves.flatMap(({ kind, here, there }) =>
+    changed.includes(here.id) ? ((kind === "fetch" ? there : here) ?? []) : [],
+  );
+  const news = sources.flatMap((one) => (isNew(one) && one.certificate ? one.certificate : []));
+  const [first] = news;
+  if (first === undefined || request.cause === "adoption") return null;
+  const count = new Set(news.map(({ fingerprint }) => fingerprint)).size;
+  return { by: request.by ?? "", count, about: first.about };
 }
 
 type Side = ReturnType<typeof listSides>[number];

@@ -149,7 +149,9 @@ export class CertificateService {
       if (step === "pack") await fetchRevision(this.#host, Object(answer.value).files);
       return answer.value;
     };
-    return { node, peer, hasPeer, run };
+    const log: Parties["log"] = (fields) =>
+      link.tell({ kind: "log", event: "certificatesDeployed", fields });
+    return { node, peer, hasPeer, run, log };
   }
 
   #inTurn<Value>(work: () => Promise<Value>): Promise<Value> {

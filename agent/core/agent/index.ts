@@ -38,6 +38,7 @@ export {
 export { isUnblocked } from "./queries/acting-alone.ts";
 export { isUncontested, mayRepairHere } from "./queries/addresses-elsewhere.ts";
 export { awaitsRepair } from "./queries/awaited-repairs.ts";
+export { countClients, findFaultAgeMs } from "./queries/client-counts.ts";
 export { listPeerAddresses } from "./queries/connection-duties.ts";
 export { listTrialPaths } from "./queries/early-takeover.ts";
 export { propertiesOf, runsEverywhere } from "./queries/effective-values.ts";

@@ -24,6 +24,8 @@ export interface CertificateRequest {
    * what the peer has missed: after a run of certbot, for `init` and `join`, or for the agent.
    */
   readonly cause: "command" | "renewal" | "adoption" | "background";
+  /** Who has typed the command, for the timeline. */
+  readonly by?: string;
   /** Change nothing, and report the plan or the certificates. */
   readonly shows?: "plan" | "list";
   readonly allowsOlder?: boolean;

@@ -337,7 +337,7 @@ export type FromDeployer =
   | { readonly kind: "describe"; readonly id: number; readonly resource: ResourceId }
   | {
       readonly kind: "log";
-      readonly event: "deploymentBegun" | "deploymentEnded";
+      readonly event: "deploymentBegun" | "deploymentEnded" | "certificatesDeployed";
       readonly fields: Readonly<Record<string, string | number>>;
     }
   /** The number of batches of requests that are under way to this host's servers. */

@@ -26,7 +26,7 @@ type Boot = readonly Dated[];
 export function correctTimes(
   byNode: readonly (readonly ClusterEvent[])[],
 ): readonly (readonly ClusterEvent[])[] {
-  const all = byNode.map((events) => splitByBoot(events).map(undoSteps));
+  const all = byNode.map((events) => splitByBoot(undoLateAnswers(events)).map(undoSteps));
   const hasSteps = all.some((boots) => boots.some((boot) => boot.some(({ addMs }) => addMs !== 0)));
   if (!hasSteps) return all.map(applyCorrections);
   // A node dates the other's events by its own clock, so its steps are in both lists.
@@ -35,6 +35,26 @@ export function correctTimes(
   return all.map((boots) =>
     applyCorrections(boots === own ? boots : boots.map((boot) => align(boot, bySecond))),
   );
+}
+
+/**
+ * In older journals (migrations/README.md), half of a pause may stand as a difference of the clocks
+ * in the events of one answer of the peer. The answers before and after it have the true one.
+ */
+function undoLateAnswers(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
+  const answers = splitWhere(events, (before, event) => before.clockAheadMs !== event.clockAheadMs);
+  return answers.flatMap((answer, at) => {
+    const [before, own, after] = [-1, 0, 1].map((by) => answers[at + by]?.[0]?.clockAheadMs);
+    if (before === undefined || own === undefined || after === undefined) return answer;
+    const lastedMs = (answer.at(-1)?.atMonotonicMs ?? 0) - (answer[0]?.atMonotonicMs ?? 0);
+    const isOdd = Math.abs(own - before) >= STEP_MIN_MS && Math.abs(after - before) < STEP_MIN_MS;
+    if (!isOdd || lastedMs > BURST_GAP_MS) return answer;
+    return answer.map((one) => ({
+      ...one,
+      atWallMs: one.atWallMs + own - before,
+      clockAheadMs: before,
+    }));
+  });
 }
 
 function isByOwnClock(events: readonly ClusterEvent[]): boolean {

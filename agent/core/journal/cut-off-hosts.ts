@@ -12,6 +12,8 @@ import { numberOf, readOperation } from "./read-facts.ts";
 
 /** Once the hosts have met, they agree on the owner and on the clients within this time. */
 const SETTLED_MS = 3000;
+/** No count shows that a host has missed its clients for a shorter time. */
+const MISSED_MS = 3000;
 
 /** A time in which one host does not speak for the clients. */
 interface CutOff {
@@ -50,14 +52,19 @@ export function wasCutOff(
   return listCutOffs(events, addresses).some((cut) => isCutOffIn(cut, node, atWallMs));
 }
 
-/** True if a host was serving clients when it met its peer again, after the event at `index`. */
+/**
+ * True if a host was serving clients when it met its peer again, after the event at `index`.
+ * `apartFromMs`: the time at which they gave each other up.
+ */
 export function hasClientsAtMeeting(
   events: readonly ClusterEvent[],
   index: number,
   isOfHost: (event: ClusterEvent) => boolean,
+  apartFromMs = -Infinity,
 ): boolean {
   const meeting = events.slice(index).find((event) => isOfHost(event) && isMeeting(event));
-  return meeting?.fields["hasClients"] === "true";
+  if (meeting === undefined || meeting.atWallMs - apartFromMs < MISSED_MS) return false;
+  return meeting.fields["hasClients"] === "true" && !("missedClients" in meeting.fields);
 }
 
 function isCutOffIn(cut: CutOff, node: NodeName, atWallMs: number): boolean {

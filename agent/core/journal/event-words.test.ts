@@ -49,7 +49,7 @@ suite("who has run a command", () => {
     const by = 'by="root via lbctl init on ip1"';
     for (const code of ["commandGiven", "cibCommitted"]) {
       const [step] = exampleEvents(`1000 ip1 ${code} ${by} command="${command}"`);
-      assert.equal(step && wordsOf(step), `root's lbctl init: ${command}`);
+      assert.equal(step && wordsOf(step), "root: lbctl init");
     }
   });
 });

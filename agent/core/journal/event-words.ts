@@ -13,7 +13,7 @@ import {
   tellAside,
 } from "../model/index.ts";
 import { isHostPause } from "./paused-observers.ts";
-import { isFoundStopped, numberOf, readOperation } from "./read-facts.ts";
+import { isFoundStopped, isPartialBegin, numberOf, readOperation } from "./read-facts.ts";
 
 /** Shorter run times of operations are not shown. */
 const SHOWN_MIN_MS = 95;
@@ -33,6 +33,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   agentStarted: ({ release = "" }) => `agent started (${release})`,
   asideEnded: ({ node = "" }) => `${node} may hold the addresses again`,
   asideRefused: ({ node = "", text = "" }) => `${node} cannot step aside: ${text}`,
+  certificatesDeployed: tellCertificates,
   changeMadeAgain: ({ command = "a change" }) => `reapplied after the split: ${command}`,
   changeSetAside: ({ command = "a change" }) => `lost in the split: ${command}`,
   channelBroken: DETAIL,
@@ -56,25 +57,15 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   clientsUnserved: (fields) => `clients are not served: ${causeOf(fields)}`,
   commandGiven: tellPerson,
   commandRefused: tellRefusal,
+  connectionsReset: ({ count = "" }) => `resets the connections that the other host had (${count})`,
   dcChanged: DETAIL,
   deepCheckJudged: DETAIL,
-  deploymentBegun: ({
-    resource = "",
-    revision = "",
-    files = "",
-    restores = "0",
-    by = "",
-    ...more
-  }) =>
-    `${personOf({ by })} deploys revision ${revision} of ${resource}: ` +
-    (restores === "0"
-      ? `${files} ${files === "1" ? "file" : "files"} changed${tellOrigin(more)}`
-      : `back to revision ${restores}`),
-  deploymentEnded: ({ resource = "", revision = "", stop = "", node = "" }) =>
-    `revision ${revision} of ${resource} ` +
-    (stop === ""
-      ? "is in force on both hosts"
-      : `was taken back: ${STOP_WORDS[stop] ?? "a step failed"} on ${node}`),
+  deploymentBegun: (fields) => `${personOf(fields)} deploys ${tellRevision(fields)}`,
+  deploymentEnded: ({ stop, node = "", ...fields }) =>
+    stop === undefined
+      ? `${personOf(fields)} deployed ${tellRevision(fields)}`
+      : `${personOf(fields)} tried to deploy ${tellRevision(fields)}; ` +
+        `it was taken back, because ${STOP_WORDS[stop] ?? "a step failed"} on ${node}`,
   driftChanged: DETAIL,
   drainBegun: ({ connections = "" }) => `draining: open connections finish here (${connections})`,
   drainEnded: ({ cut = "0", text = "" }) =>
@@ -128,6 +119,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   serverSlow: ({ resource = "" }) => `${resource} leaves clients waiting`,
   serverTakesConnections: ({ resource = "" }) => `no more clients wait for ${resource}`,
   serviceLeaves: (fields) => `moving the service: ${causeOf(fields)}`,
+  standbyJudged: DETAIL,
   stepsAside: ({ node = "", cause = "" }) => `${node} ${tellAside(cause)}`,
   stopping: () => "leaves the cluster",
   strayAddress: ({ ip = "" }) => `has ${ip}, which the cluster did not put there`,
@@ -193,12 +185,15 @@ export function causeWordsOf(event: ClusterEvent): string | null {
   const { code, node } = event;
   if (fields["command"] !== undefined) return deedOf(fields);
   if (code === "clientsUnserved") return causeOf(fields);
+  if (isPartialBegin(event)) return wordsOf(event);
   // This event is the repair. The interruption began with the order to systemd.
   if (code === "unitBack") {
     const verb = fields["isStopped"] === "true" ? "stop" : "restart";
     return `systemd was asked to ${verb} ${fields["unit"] ?? fields["resource"]} on ${node}`;
   }
   if (code === "restarting") return `the address expired while the agent of ${node} restarted`;
+  // The meeting shows that this node has had no clients while it was apart.
+  if (code === "ringChanged" && fields["reason"] === "joined") return `${node} was cut off`;
   if (code === "stopping") return `${node} left the cluster`;
   if (isHostPause(event))
     return `${node} was paused for ${renderSeconds(numberOf(event, "gapMs"))}`;
@@ -236,6 +231,20 @@ export function personOf({ by = "", terminal }: Fields): string {
   return terminal === undefined ? user : `${user} (${terminal})`;
 }
 
+function tellRevision(fields: Fields): string {
+  const { resource = "", revision = "", files = "", restores = "0" } = fields;
+  const changed = `${files} ${files === "1" ? "file" : "files"} changed${tellOrigin(fields)}`;
+  const what = restores === "0" ? changed : `back to revision ${restores}`;
+  return `revision ${revision} of ${resource}: ${what}`;
+}
+
+function tellCertificates({ by, count = "1", about = "", hasFailed }: Fields): string {
+  const what = count === "1" ? "a certificate" : `${count} certificates, the first`;
+  const who = by === undefined ? "a renewal" : personOf({ by });
+  const problem = hasFailed === "true" ? "; a server has not loaded it" : "";
+  return `${who} deployed ${what}: ${about}${problem}`;
+}
+
 function tellOrigin({ commit, subject = "", hasUncommittedChanges }: Fields): string {
   if (commit === undefined) return "";
   return `, from ${tellCommit(commit, subject, hasUncommittedChanges === "true")}`;
@@ -247,13 +256,14 @@ export function deedOf(fields: Fields): string {
   const who = personOf(fields);
   if (who === CLUSTER) return `${who} ${command}`;
   const outer = outerCommandOf(fields);
-  return outer === null ? `${who} typed "${command}"` : `${outer} ran "${command}"`;
+  return outer === null ? `${who} typed "${command}"` : `${who}'s ${outer} ran "${command}"`;
 }
 
-/** `root's lbctl init`, for a step that such a command has run by itself; null: it was typed. */
-function outerCommandOf(fields: Fields): string | null {
-  const outer = / via (lbctl .+) on \S+$/.exec(fields["by"] ?? "")?.[1];
-  return outer === undefined ? null : `${personOf(fields)}'s ${outer}`;
+/** `lbctl init`, for a step that such a command has run by itself; null: it was typed. */
+export function outerCommandOf(fields: Fields): string | null {
+  // This is the first host's part of a join.
+  if (fields["command"] === "lbctl init --await-join") return "lbctl join";
+  return / via (lbctl .+) on \S+$/.exec(fields["by"] ?? "")?.[1] ?? null;
 }
 
 /** The node on which a command was typed; the event belongs to the node that carried it out. */
@@ -296,7 +306,7 @@ function tellPerson(fields: Fields): string {
   // A stop of the unit, by hand or with the host, comes as a signal and names no user.
   if (fields["by"] === "signal") return "lb-agent was stopped, by systemctl or with the host";
   const { command, what = "change of the configuration" } = fields;
-  return `${outerCommandOf(fields) ?? personOf(fields)}: ${command ?? what}`;
+  return `${personOf(fields)}: ${outerCommandOf(fields) ?? command ?? what}`;
 }
 
 function tellRefusal(fields: Fields): string {

@@ -4,7 +4,7 @@ import { joinSpans, type Outage, type Span, sureFromMs } from "./find-outages.ts
 import { CLOCK_ERROR_MS, findPlanEvent } from "./find-plan-cause.ts";
 import { findLostHostOf } from "./lost-host.ts";
 import { findPauseAt } from "./paused-observers.ts";
-import { numberOf, readOperation } from "./read-facts.ts";
+import { isPartialBegin, numberOf, readOperation } from "./read-facts.ts";
 
 // One interruption of the service with all that belongs to it.
 
@@ -97,7 +97,12 @@ function groupOutages(
   outages: readonly Outage[],
 ): readonly (readonly Outage[])[] {
   const times = new Map(events.map(({ id, atWallMs }) => [id, atWallMs]));
-  const ordered = outages.toSorted((a, b) => sureFromMs(a) - sureFromMs(b));
+  // Errors for some clients may last for weeks, and are no part of what happens meanwhile.
+  const partial = new Set(events.filter(isPartialBegin).map(({ id }) => id));
+  const apart = outages.filter(({ shownBy }) => partial.has(shownBy)).map((one) => [one]);
+  const ordered = outages
+    .filter(({ shownBy }) => !partial.has(shownBy))
+    .toSorted((a, b) => sureFromMs(a) - sureFromMs(b));
   const groups: Outage[][] = [];
   let endedAtMs = Number.NEGATIVE_INFINITY;
   for (const outage of ordered) {
@@ -109,7 +114,11 @@ function groupOutages(
     else groups.push([outage]);
     endedAtMs = Math.max(endedAtMs, untilWallMs ?? Infinity);
   }
-  return groups;
+  const beginOf = (group: readonly Outage[]): number =>
+    partial.has(group[0]?.shownBy ?? "")
+      ? joinSpans(group).fromWallMs
+      : sureFromMs(joinSpans(group));
+  return [...groups, ...apart].toSorted((a, b) => beginOf(a) - beginOf(b));
 }
 
 function chainOf(outages: readonly Outage[], { events, causes }: Known): readonly ClusterEvent[] {

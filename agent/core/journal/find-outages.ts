@@ -1,4 +1,5 @@
 /** The outages that follow from the events of both nodes. */
+import { identifyServer, isSupportAgent } from "../../../base/index.ts";
 import {
   type Cib,
   type ClusterEvent,
@@ -6,6 +7,7 @@ import {
   isAddressAgent,
   listPrimitives,
   type NodeName,
+  type Primitive,
   parseServiceCause,
   primitivesOf,
   type ResourceId,
@@ -91,6 +93,10 @@ export interface OutageFacts {
   readonly address?: ResourceId | undefined;
   /** The primitives that are addresses. */
   readonly addresses?: readonly ResourceId[];
+  /** The interface of each of them that has one configured. */
+  readonly nics?: ReadonlyMap<ResourceId, string | undefined>;
+  /** True for the first address and for a server, at the top level. Absent: true for all. */
+  readonly isMain?: (resource: ResourceId) => boolean;
 }
 
 /** The nodes on which each resource is active, and the open outages; updated event by event. */
@@ -204,7 +210,8 @@ function withoutSplits({ outages, facts }: Picture, events: readonly ClusterEven
     const starts = events.slice(events.indexOf(loss), end + 1).filter(isOfAddress);
     const [first] = starts;
     const isOfOldHost = ({ node }: ClusterEvent): boolean => node === outage.node;
-    if (loss.code === "ringChanged" && !hasClientsAtMeeting(events, end, isOfOldHost)) {
+    const hasKeptClients = hasClientsAtMeeting(events, end, isOfOldHost, loss.atWallMs);
+    if (loss.code === "ringChanged" && !hasKeptClients) {
       const untilMs = first?.atWallMs ?? outage.untilWallMs ?? outage.fromWallMs;
       return [{ ...outage, unsureMs: Math.max(outage.unsureMs, untilMs - outage.fromWallMs) }];
     }
@@ -230,10 +237,10 @@ function withUnseenTime(outages: readonly Outage[], events: readonly ClusterEven
 }
 
 /** Where each resource was active before the events: by its first event, or else as now. */
-function placesBefore(
+export function placesBefore(
   events: readonly ClusterEvent[],
   { activeNow }: OutageFacts,
-): Picture["active"] {
+): Map<ResourceId, Set<NodeName>> {
   const active = new Map<ResourceId, Set<NodeName>>();
   const seen = new Set<string>();
   const note = (resource: string, node: NodeName, wasActive: boolean): void => {
@@ -583,8 +590,11 @@ export function outageFacts(cib: Cib, resources: ClusterStatus["resources"]): Ou
   const tops = topLevels(cib);
   const addresses = listPrimitives(cib).filter(({ agent }) => isAddressAgent(agent));
   const [address] = addresses;
+  const main = new Set(listMain(cib).map(({ id }) => tops.get(id)?.id));
   return {
+    isMain: (resource) => main.has(resource) || !tops.has(resource),
     addresses: addresses.map(({ id }) => id),
+    nics: new Map(addresses.map(({ id, parameters }) => [id, parameters["nic"]])),
     address: address && tops.get(address.id)?.id,
     topLevelOf: (resource) => tops.get(resource) ?? null,
     // Clients do not miss a fence device.
@@ -594,6 +604,15 @@ export function outageFacts(cib: Cib, resources: ClusterStatus["resources"]): Ou
         .map(({ id, nodes }) => [id, nodes]),
     ),
   };
+}
+
+/** The first address and the servers. Without a known server, any program may be one. */
+function listMain(cib: Cib): readonly Primitive[] {
+  const all = listPrimitives(cib).filter(({ agent }) => agent.standard !== "stonith");
+  const servers = all.filter(identifyServer);
+  const programs = all.filter(({ agent }) => !isAddressAgent(agent) && !isSupportAgent(agent.type));
+  const addresses = all.filter(({ agent }) => isAddressAgent(agent));
+  return [...addresses.slice(0, 1), ...(servers.length > 0 ? servers : programs)];
 }
 
 /** The top-level resource of each primitive; a top-level resource maps to itself. */

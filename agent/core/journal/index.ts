@@ -1,3 +1,6 @@
+export { findAllOutages } from "./all-outages.ts";
+export { findInnerSteps, isChange } from "./changes.ts";
+export { countClientLosses, listClientLosses } from "./client-losses.ts";
 export { wasCutOff } from "./cut-off-hosts.ts";
 export {
   CLUSTER,
@@ -31,14 +34,24 @@ export {
   sureFromMs,
 } from "./find-outages.ts";
 export { findStarts, type ResourceStart } from "./find-starts.ts";
+export { describeCause, isPlanned, toInterruption } from "./interruptions.ts";
 export { describeConnections, describeFate, findLostHost } from "./lost-host.ts";
 export { orderEvents } from "./order-events.ts";
+export {
+  advanceRecord,
+  finishRecord,
+  NO_RECORD,
+  type PairRecord,
+  summarize,
+} from "./pair-record.ts";
 export { isHostPause } from "./paused-observers.ts";
+export type { Period } from "./periods.ts";
 export { describeRestart } from "./planned-restarts.ts";
 export {
   type AlertFacts,
   isCommand,
   isFoundStopped,
+  isPartialBegin,
   membersOf,
   numberOf,
   readFacts,

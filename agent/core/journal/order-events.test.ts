@@ -77,6 +77,15 @@ suite("events of both nodes in one order", () => {
     });
   }
 
+  test("events that 0.10.0 fetched during a pause get their time back", () => {
+    const theirs = eventsOf("ip2", [1000, 0], [9000, 0], [20_000, 0]).map((event, at) => {
+      const clockAheadMs = at === 1 ? 1785 : 0;
+      return { ...event, clockAheadMs, atWallMs: event.atWallMs - clockAheadMs };
+    });
+    const times = orderEvents([eventsOf("ip1", [8000, 0]), theirs]).map((one) => one.atWallMs);
+    assert.deepEqual(times, [1000, 8000, 9000, 20_000]);
+  });
+
   test("a host that was suspended keeps the times of its earlier events", () => {
     const [before, after] = eventsOf("ip1", [100, 0], [200, 1]);
     assert.ok(before !== undefined && after !== undefined);

@@ -154,6 +154,11 @@ export function numberOf({ fields }: Pick<ClusterEvent, "fields">, name: string)
   return Number(fields[name] ?? "0") || 0;
 }
 
+/** True for the event with which a large share of the clients begins to fail, but not most. */
+export function isPartialBegin(event: ClusterEvent | null | undefined): boolean {
+  return event?.code === "clientConditionChanged" && event.fields["condition"] === "partial";
+}
+
 /** True for an event that says what somebody has typed. */
 export function isCommand(event: ClusterEvent | undefined): boolean {
   return event?.code === "cibCommitted" || event?.code === "commandGiven";

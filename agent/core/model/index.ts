@@ -483,6 +483,7 @@ export {
   splitDriftEntries,
   type WitnessFault,
 } from "./status/inspection.ts";
+export type { PeriodSummary, PeriodTotals, SummaryOutage } from "./status/period-summary.ts";
 export {
   type PlanCause,
   type PlanCauseKind,

@@ -4,6 +4,7 @@
  */
 import { parseJson, type RuntimeItem } from "../../../base/index.ts";
 import {
+  COUNT,
   choice,
   FLAG,
   fitsShape,
@@ -20,6 +21,7 @@ import {
   type ValueOf,
 } from "./configuration/shape.ts";
 import { CHECKED_BACKEND, SERVER_BACKENDS } from "./status/backend-answers.ts";
+import { PERIOD_SUMMARY, PERIOD_TOTALS } from "./status/period-summary.ts";
 
 const RUNTIME_ITEM: Shape<RuntimeItem> = object({
   name: TEXT,
@@ -69,6 +71,20 @@ const QUERIES = {
   drillObstacle: {
     query: kind("drillObstacle", { scenario: TEXT }),
     answer: TEXT,
+    isForReaders: true,
+  },
+  /** The summary of a period, with a page of its outages: those after the first `skip`. */
+  summary: {
+    query: kind("summary", { fromWallMs: NUMBER, untilWallMs: NUMBER, skip: COUNT }),
+    answer: PERIOD_SUMMARY,
+    isForReaders: true,
+  },
+  /** The sums of the whole record, for counters: none gets lower while the agent runs. */
+  totals: { query: kind("totals", {}), answer: PERIOD_TOTALS, isForReaders: true },
+  /** A page of the peer's events that this node has kept, as lines; for a host that is replaced. */
+  peerEvents: {
+    query: kind("peerEvents", { after: NUMBER }),
+    answer: list(TEXT),
     isForReaders: true,
   },
 };

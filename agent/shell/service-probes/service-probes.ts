@@ -143,6 +143,11 @@ export class RunningProbes implements ServiceProbes {
       .then(this.#ports.onOffered);
   }
 
+  /** The running total of good answers to clients on this host. The core's is up to 10 s old. */
+  countServed(): number {
+    return this.#prober.answered.good;
+  }
+
   /** Deployments and comparisons request pages too, which counters cannot tell from clients. */
   noteOwnRequests(isOn: boolean): void {
     this.#own = { isOn, wasOn: this.#own.wasOn || this.#own.isOn || isOn };

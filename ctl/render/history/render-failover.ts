@@ -11,6 +11,7 @@ import {
   describeFate,
   type Failover,
   isCommand,
+  isPartialBegin,
   listMissed,
   numberOf,
   type PastDrill,
@@ -22,6 +23,8 @@ import {
 } from "../../../agent/core/journal/index.ts";
 import type { ClusterEvent } from "../../../agent/core/model/index.ts";
 import { listWords } from "../../list-words.ts";
+import { counted } from "../listing-parts.ts";
+import { type Losses, listLosses } from "./render-summary.ts";
 import { renderDay, renderLasted, renderTime } from "./render-timeline.ts";
 
 const SAME_TIME_MS = 5000;
@@ -36,6 +39,18 @@ export function renderFailover(
   const reason = drill === null ? renderFailureReason(failover) : ", because of the drill";
   const lines = [cause, renderDecision(failover, reason), renderOutage(failover, nowMs)];
   return [...lines, ...(drill === null ? renderLostHost(failover, nowMs) : [])].join("\n");
+}
+
+/** Who was hit: what was counted, and an estimate of the requests that reached no server. */
+export function renderLosses(failover: Failover, losses: Losses, nowMs: number): readonly string[] {
+  const { chain, fromWallMs, untilWallMs } = failover;
+  const known = listLosses(losses);
+  const lines = known.length === 0 ? [] : [`Counted: ${listWords(known)}.`];
+  const perMinute = chain.map((event) => numberOf(event, "answersLastMinute")).find(Boolean);
+  if (perMinute === undefined || losses.failedRequests !== null) return lines;
+  const missed = Math.ceil((perMinute * ((untilWallMs ?? nowMs) - fromWallMs)) / 60_000);
+  const before = `The site had answered ${counted(perMinute, "request")} in the minute before`;
+  return [...lines, `${before}. At that rate, about ${missed} failed or had to wait.`];
 }
 
 function renderLostHost({ lostHost }: Failover, nowMs: number): readonly string[] {
@@ -59,7 +74,7 @@ function renderCause(failover: Failover): string {
   // A drain can put minutes between a command and the interruption.
   const typedAt = fromWallMs - first.atWallMs > SAME_TIME_MS ? renderMoment(first.atWallMs) : at;
   if (isCommand(first)) return `Nothing had failed: ${renderTyped(first)} ${typedAt}.`;
-  if (code === "clientsUnserved") return `A fault began ${at}, or soon after: ${causeOf(fields)}.`;
+  if (isUnserved(failover)) return `A fault began ${at}, or soon after: ${causeOf(fields)}.`;
   if (code === "ringChanged" && fields["reason"] === "tokenLost") {
     const silence = renderSeconds(numberOf(first, "silentForMs"));
     const { peer = `the peer of ${node}` } = fields;
@@ -100,8 +115,11 @@ function renderFailureReason({ chain: [first], outages }: Failover): string {
 }
 
 function renderDecision(failover: Failover, reason: string): string {
-  const { outages, untilWallMs } = failover;
+  const { outages, chain, untilWallMs } = failover;
   if (isUnserved(failover)) return renderWatchDecision(failover);
+  const isUnmoved = untilWallMs !== null && chain.every((event) => readOperation(event) === null);
+  if (isUnmoved && chain[0]?.code !== "unitBack")
+    return `Nothing was moved, and ${outages[0]?.node} went on serving afterwards.`;
   if (untilWallMs !== null) return renderRecovery(failover, reason);
   const back = outages.filter((outage) => outage.untilWallMs !== null);
   const recovery =
@@ -111,12 +129,13 @@ function renderDecision(failover: Failover, reason: string): string {
 
 /** True when the resources ran, and the service watch saw that they did not serve. */
 function isUnserved({ chain: [first] }: Failover): boolean {
-  return first?.code === "clientsUnserved";
+  return first?.code === "clientsUnserved" || isPartialBegin(first);
 }
 
 function renderWatchDecision({ chain, outages, untilWallMs }: Failover): string {
   const from = outages[0]?.node ?? "";
   if (untilWallMs === null) return "The fault persists. For the present state, run: lbctl status";
+  if (chain.at(-1)?.fields["before"] === "partial") return "The fault ended.";
   const served = chain.findLast(({ code }) => code === "clientsServed");
   const start = chain.findLast((event) => readOperation(event)?.isActive === true);
   const to = served?.fields["node"] ?? start?.node;
@@ -174,9 +193,10 @@ function renderOutage(failover: Failover, nowMs: number): string {
   const { fromWallMs, untilWallMs, unsureMs, chain } = failover;
   const duration = renderLasted({ ms: (untilWallMs ?? nowMs) - fromWallMs, unsureMs }, chain[0]);
   const state = isUnserved(failover) ? "service" : joinNames(listMissed(failover));
-  if (untilWallMs === null) return `Clients have been without ${state} for ${duration} so far.`;
+  const who = isPartialBegin(chain[0]) ? "Some clients" : "Clients";
+  if (untilWallMs === null) return `${who} have been without ${state} for ${duration} so far.`;
   const until = renderTime(new Date(untilWallMs));
-  return `Clients were without ${state} for ${duration}, until ${until}.`;
+  return `${who} were without ${state} for ${duration}, until ${until}.`;
 }
 
 function joinNames(resources: readonly string[]): string {

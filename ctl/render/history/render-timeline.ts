@@ -2,7 +2,9 @@
 import {
   describeRestart,
   detailsOf,
+  findInnerSteps,
   isFoundStopped,
+  isPartialBegin,
   joinSpans,
   type Outage,
   renderLength,
@@ -53,8 +55,9 @@ export function listLines(
   const byId = new Map(events.map((event) => [event.id, event]));
   const rings = new Set<string>();
   const restarts = events.filter(({ code }) => code === "restarting");
+  const inner = isFull ? new Set() : findInnerSteps(events);
   const lines = events.flatMap((event): readonly TimelineLine[] => {
-    const own = describe(event, { isFull, rings }, restarts);
+    const own = inner.has(event.id) ? null : describe(event, { isFull, rings }, restarts);
     return [...(own === null ? [] : [own]), ...linesOf(endings.get(event.id) ?? [], byId)];
   });
   const open = outages.filter(({ untilWallMs }) => untilWallMs === null);
@@ -161,8 +164,11 @@ function linesOf(
   const { fromWallMs, untilWallMs, unsureMs } = joinSpans(outages);
   const shown = byId.get(first.shownBy);
   const names = listWords([...new Set(outages.map(({ resource }) => resource))]);
-  const state = shown?.code === "clientsUnserved" ? "not served" : `without ${names}`;
-  const key = `${first.shownBy} ${first.resource} ${untilWallMs === null ? "open" : "over"}`;
+  const missed = shown?.code === "clientsUnserved" ? "not served" : `without ${names}`;
+  const state = isPartialBegin(shown) ? "partly not served" : missed;
+  // An outage of all clients cuts one of some clients in two.
+  const end = isPartialBegin(shown) ? ` ${first.endedBy}` : "";
+  const key = `${first.shownBy} ${first.resource} ${untilWallMs === null ? "open" : "over"}${end}`;
   const text =
     untilWallMs === null
       ? `${state} since ${renderTime(new Date(fromWallMs))}`

@@ -58,7 +58,7 @@ export function renderStatus(
 ): readonly ShownLine[] {
   const { isFull, daemon, hidesInactive = false, isPcs = false } = options;
   const sections = joinSections([
-    [`Cluster name: ${status.clusterName}`, ...clusterSummary(status, isFull)],
+    [`Cluster name: ${status.clusterName}`, ...clusterSummary(status, isFull, !isPcs)],
     nodeList(status, isFull),
     isFull ? hostsSection(status) : [],
     isFull ? nodeAttributes(status, isFull) : [],

@@ -6,11 +6,7 @@ import {
   type Rating,
   ratePair,
 } from "../../../agent/core/inspection/index.ts";
-import {
-  causeWordsOf,
-  describeConnections,
-  describeFate,
-} from "../../../agent/core/journal/index.ts";
+import { describeCause } from "../../../agent/core/journal/index.ts";
 import {
   type ClusterStatus,
   type Finding,
@@ -489,7 +485,7 @@ function hasComeBack(
 /** With times of day, not ages: they stay true on a page that is not redrawn. */
 function describeInterruption(interruption: Interruption, status: ClusterStatus): string {
   const { fromWallMs, untilWallMs, unsureMs, resources, cause } = interruption;
-  const words = describeCause(interruption, status);
+  const words = describeCause(interruption, status.nowWallMs);
   const why = words === null ? "." : `: ${words}.`;
   const at = renderMoment(fromWallMs, status);
   if (untilWallMs === 0) {
@@ -498,15 +494,6 @@ function describeInterruption(interruption: Interruption, status: ClusterStatus)
   }
   const duration = renderLasted({ ms: untilWallMs - fromWallMs, unsureMs }, cause);
   return `Last interruption: ${at}, for ${duration}${why}`;
-}
-
-/** A lost host that is back tells more than its peer's first event. */
-function describeCause({ cause, lostHost }: Interruption, status: ClusterStatus): string | null {
-  const words = cause === null ? null : causeWordsOf(cause);
-  if (!lostHost || (cause?.code !== "ringChanged" && cause?.code !== "paused")) return words;
-  const fate = describeFate(lostHost) ?? `${lostHost.node} stopped answering`;
-  const connections = describeConnections(lostHost, status.nowWallMs);
-  return connections === null ? fate : `${fate}; ${connections}`;
 }
 
 /** `07:15`, with the date unless it is today. */

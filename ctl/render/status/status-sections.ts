@@ -1,6 +1,7 @@
 /** The sections that `status` and `mon` share. Each is a list of lines, title first. */
 import { isProbe } from "../../../agent/core/history/index.ts";
 import { mergeCauses } from "../../../agent/core/inspection/index.ts";
+import { wordsOf } from "../../../agent/core/journal/index.ts";
 import {
   type ClusterStatus,
   type Coverage,
@@ -20,7 +21,7 @@ import {
   WITHOUT_END_MS,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import { OCF_STATUS } from "../../../base/index.ts";
+import { OCF_STATUS, visibleLine } from "../../../base/index.ts";
 import { bullet, counted, inParentheses, titled } from "../listing-parts.ts";
 import { isActive, renderResourceList } from "../render-resources.ts";
 import { renderReadable, renderWallTime } from "../wall-time.ts";
@@ -28,9 +29,18 @@ import { renderReadable, renderWallTime } from "../wall-time.ts";
 /** Attributes that are shown as the state of a node, not as attributes. */
 const STATE_ATTRIBUTES = ["standby", "maintenance", "shutdown"];
 
-/** The DC, the time of the last change, and the number of nodes and resources. */
-export function clusterSummary(status: ClusterStatus, isFull: boolean): readonly string[] {
-  return ["Cluster Summary:", ...Object.values(summaryParts(status, isFull)).flat()];
+/**
+ * The DC, the time of the last change, and the number of nodes and resources. As in pcs, that is a
+ * change of the configuration; with `hasLaterChange`, a later one of another kind follows it.
+ */
+export function clusterSummary(
+  status: ClusterStatus,
+  isFull: boolean,
+  hasLaterChange = false,
+): readonly string[] {
+  const parts = summaryParts(status, isFull);
+  const changed = [...parts.changed, ...(hasLaterChange ? renderLaterChange(status) : [])];
+  return ["Cluster Summary:", ...Object.values({ ...parts, changed }).flat()];
 }
 
 /** The lines of the summary, by what they tell. */
@@ -70,6 +80,12 @@ function renderLastChange({ lastChangeWallMs, lastChangeBy }: ClusterStatus): re
   if (lastChangeWallMs === 0) return [];
   const by = lastChangeBy === "" ? "" : ` by ${lastChangeBy}`;
   return [`  * Last change:  ${renderWallTime(lastChangeWallMs)}${by}`];
+}
+
+function renderLaterChange({ latestChange: last, lastChangeWallMs }: ClusterStatus) {
+  if (!last || last.code === "cibCommitted" || last.atWallMs < lastChangeWallMs) return [];
+  const words = visibleLine(wordsOf(last) ?? "");
+  return [`  * Later change: ${renderWallTime(last.atWallMs)}, ${words}`];
 }
 
 function maintenanceNotice({ isMaintenance }: ClusterStatus): readonly string[] {

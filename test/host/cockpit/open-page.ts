@@ -38,6 +38,12 @@ const COCKPIT = `window.cockpit = {
   },
 };`;
 
+/** The agent's summary of any period. */
+const MONTH = JSON.stringify({
+  ...{ servedMs: 999_000, outageMs: 1000, unknownMs: 0, plannedMs: 0, partialMs: 0, outages: [] },
+  ...{ withoutStandbyMs: 0, outageCount: 0, failedRequests: 0, resetConnections: 0 },
+});
+
 /** The open page, and what is behind it. */
 export interface MockPair {
   readonly page: Page;
@@ -91,7 +97,7 @@ async function connect(page: Page, address: string): Promise<MockPair> {
   await page.exposeFunction("run", (words: readonly string[]) => {
     const line = words.join(" ");
     pair.started.push(line);
-    return pair.answer(line) ?? runWithAgent(words, pair.agent);
+    return pair.answer(line) ?? runWithAgent(words, { query: async () => MONTH, ...pair.agent });
   });
   await page.goto(address);
   return pair;

@@ -191,6 +191,7 @@ suite("the Cockpit page in a browser", () => {
     await pair.show(status, 1);
     await page.getByText("No drills or outages").waitFor();
     await page.getByText("valid until").waitFor();
+    await page.getByText("Clients were served 99.9 % of the time.").waitFor();
     pair.started.length = 0;
     let release = (): void => {};
     const held = new Promise<void>((resolve) => {

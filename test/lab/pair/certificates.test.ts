@@ -116,6 +116,11 @@ suite("pair: certificates, with certbot, dehydrated and pebble", function () {
     assert.equal(second.readFile(MAIN), NGINX);
     await must(first, `sed -i /unfinished/d ${MAIN}; lbctl certificate rollback ${BOUGHT}`);
     await untilServed(BOUGHT, old);
+    // Neither the refused ones nor the copy to the other host has a line.
+    const lines = (await must(first, "lbctl timeline")).split("\n");
+    const line = `root deployed a certificate: ${BOUGHT}, valid from`;
+    assert.equal(lines.filter((one) => one.includes(line)).length, 2, lines.join("\n"));
+    assert.match(await must(first, "lbctl status"), new RegExp(`Later change: .*, ${line}`));
   });
 
   test("the other host is not reloaded over its own edit, and catches up after it", async () => {

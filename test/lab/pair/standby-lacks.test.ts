@@ -64,7 +64,7 @@ suite("pair: a standby that lacks a port or a backend", function () {
     assert.match(await must(second, "lbctl join - --plan 2>&1", secret), /on\s+127.0.0.1:3000/);
     await startProgram(second, 3000);
     assert.match(await must(second, "lbctl join -", secret, 300_000), /ip2 is ready/);
-    assert.match(await must(first, "lbctl timeline"), /root's lbctl init: lbctl resource/);
+    assert.match(await must(first, "lbctl timeline"), / root: lbctl init$/m);
     assert.equal(await isCounting(), false);
   });
 

@@ -82,6 +82,10 @@ const EVENT_FIELDS: Readonly<Record<EventCode, readonly string[]>> = {
   channelBroken: [],
   cibAdopted: [],
   cibCommitted: [TYPED],
+  certificatesDeployed: [
+    "by=root count=1 about=shop.test",
+    "count=2 about=shop.test hasFailed=true",
+  ],
   cibSetAside: [""],
   cibWriteFailed: ['problem="no space left on device"'],
   clientConditionChanged: [
@@ -96,6 +100,7 @@ const EVENT_FIELDS: Readonly<Record<EventCode, readonly string[]>> = {
   clientsUnserved: [CLOSED],
   commandGiven: [TYPED, "by=signal"],
   commandRefused: [`${TYPED} leftOut=3`],
+  connectionsReset: ["count=20"],
   dcChanged: [],
   deepCheckJudged: [],
   deploymentBegun: [
@@ -104,8 +109,8 @@ const EVENT_FIELDS: Readonly<Record<EventCode, readonly string[]>> = {
     "by=root resource=webserver revision=10 files=1 restores=0 commit=3f2a9c01de subject=Shop",
   ],
   deploymentEnded: [
-    "resource=webserver revision=8",
-    "resource=webserver revision=8 stop=pageBroken node=ip2",
+    "by=root resource=webserver revision=8 files=2",
+    "by=root resource=webserver revision=8 files=2 stop=pageBroken node=ip2",
   ],
   driftChanged: [],
   drainBegun: ["connections=104"],
@@ -152,6 +157,7 @@ const EVENT_FIELDS: Readonly<Record<EventCode, readonly string[]>> = {
   serverSlow: ["resource=webserver"],
   serverTakesConnections: ["resource=webserver"],
   serviceLeaves: [CLOSED],
+  standbyJudged: [],
   stepsAside: ["node=ip1 cause=deployment"],
   stopping: [""],
   strayAddress: ["ip=192.0.2.10"],

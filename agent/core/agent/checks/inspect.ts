@@ -141,7 +141,7 @@ function logWarnings(state: AgentState, before: Inspection | null, after: Inspec
   const fresh = [...groupBy(listProblems(after, "warns"), ({ key }) => key)].flatMap(
     ([key, same]) => same.slice(was.get(key)?.length ?? 0),
   );
-  const lines = fresh.map(({ problem }) => log("warning", "readinessWarned", { problem }));
+  const lines = fresh.map(({ key: _, ...fields }) => log("warning", "readinessWarned", fields));
   return perform(state, ...lines);
 }
 
@@ -165,6 +165,8 @@ function listProblems(inspection: Inspection | null, wanted: Obstacle["severity"
       .map(({ code = "", problem, remedy }) => ({
         key: `${resource} ${code} ${remedy || problem}`,
         problem: `${resource}: ${problem}`,
+        resource,
+        check: code,
       })),
   );
 }

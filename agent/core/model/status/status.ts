@@ -64,6 +64,8 @@ export interface ClusterStatus {
   readonly watchdogs?: WatchdogsStatus | null;
   /** The last interruption of the service. Null or absent: none is known. */
   readonly lastInterruption?: Interruption | null;
+  /** The latest change of any kind, such as a deployment. Null or absent: none is known. */
+  readonly latestChange?: ClusterEvent | null;
   /** Files with the certificates that resources use on this node. */
   readonly certificates?: readonly string[];
   /** Those of them in whose place an older one is still served. */
