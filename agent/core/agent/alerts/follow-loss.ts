@@ -69,7 +69,9 @@ export function awaitPeerNews(
   const dueAt = before?.dueAt ?? now + WAIT_MS.meeting;
   const held = [...(before?.held ?? []), ...news.filter(isHeld)];
   const others = news.filter((one) => !isHeld(one));
-  const apart = listRingsOfPeerApart(name, recent);
+  // An address may be lost before the ring ends. The last meeting is then that of an older loss.
+  const hasParted = held.some(({ code }) => code === "ringChanged");
+  const apart = hasParted ? listRingsOfPeerApart(name, recent) : null;
   if (apart === null && now < dueAt) return { waiting: { dueAt, held }, news: others };
   const loss = apart?.find(({ fields }) => fields["reason"] === "tokenLost");
   if (loss === undefined) return { waiting: null, news: [...held, ...others] };

@@ -267,6 +267,14 @@ suite("news for people", () => {
     assert.deepEqual(node.calls, []);
   });
 
+  test("an address that a later pause has cost is news, if the peer has lost nobody", () => {
+    const node = open([MAIL], () => "", { dc: "ip2" });
+    node.happen([...GIVEN_UP, `2020 ip1 ${JOINED}`, LOST_THERE, `2020 ip2 ${JOINED}`], 3000);
+    node.happen(["9000 ip1 paused gapMs=1900", "9001 ip1 leaseLost ip=vip reason=late"], 9001);
+    node.pass(200_000);
+    assert.deepEqual(textsOf(node.calls), ["lost the address vip: late"]);
+  });
+
   test("it sends that news itself if the peer stays away", () => {
     const node = open([MAIL]);
     node.happen(GIVEN_UP, 2020);
