@@ -62,6 +62,22 @@ const FACTS = {
     },
   },
   certificates: [{ file: "/etc/pki/tls/certs/a.pem", endsAtMs: 1000, lifetimeMs: 1000 }],
+  totals: {
+    ...{ servedMs: 9000, outageMs: 1000, unknownMs: 0, plannedMs: 0, partialMs: 0 },
+    ...{ withoutStandbyMs: 2000, outageCount: 1, failedRequests: 7, resetConnections: 2 },
+  },
+  backends: {
+    nodes: [],
+    backends: [
+      {
+        ...{ name: "app/a", resource: "webserver", server: "httpd" },
+        control: "orders",
+        ...{ group: "app", paths: [], address: "192.0.2.7:80", weight: 1, isBackup: false },
+        ...{ reason: "", place: "", obstacle: "", otherRoutes: [] },
+        hosts: [{ node: "p1", state: "enabled", health: "down", open: 0, idleSeconds: null }],
+      },
+    ],
+  },
 } as const;
 
 const [NOT_SERVED, UNKNOWN] = ["LbClusterClientsNotServed", "LbClusterStateUnknown"];
