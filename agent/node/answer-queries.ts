@@ -12,18 +12,17 @@ import {
   type NodeQuery,
   type QueryAnswer,
   type QueryKind,
-  type QueryReply,
+  type QueryResult,
   renderResourceAgentName,
   withoutNumber,
 } from "../core/model/index.ts";
 import { type ActionPorts, queryContext } from "../shell/executor/index.ts";
+import { ANSWER_MAX_BYTES } from "../wire/index.ts";
 import type { BackendKeeper } from "./backend-keeper.ts";
 import type { OpenEvents } from "./open-events.ts";
 
 /** `node standby` waits for the answer, and a server that hangs must not hold it up. */
 const QUERY_MAX_MS = 2000;
-/** The answer has to fit one message to the peer. */
-const ANSWER_MAX_BYTES = 900 * 1024;
 /** Least time between two inspections for the sake of a difference. */
 const RECHECK_MS = 10_000;
 
@@ -62,11 +61,11 @@ const ANSWERERS: {
 };
 
 /** Answers a query. Never rejects. */
-export async function answerQuery(ports: QueryPorts, query: NodeQuery): Promise<QueryReply> {
+export async function answerQuery(ports: QueryPorts, query: NodeQuery): Promise<QueryResult> {
   try {
-    const answerJson = JSON.stringify(await findAnswer(ports, query.kind, query));
-    const bytes = Buffer.byteLength(JSON.stringify(answerJson));
-    if (bytes <= ANSWER_MAX_BYTES) return { kind: "answered", answerJson };
+    const json = JSON.stringify(await findAnswer(ports, query.kind, query));
+    const bytes = Buffer.byteLength(JSON.stringify(json));
+    if (bytes <= ANSWER_MAX_BYTES) return { kind: "found", json };
     return { kind: "failed", text: `${bytes} bytes, expected at most ${ANSWER_MAX_BYTES}` };
   } catch (error) {
     return { kind: "failed", text: messageOf(error) };

@@ -64,6 +64,7 @@ import { openDeepLooks, openMonitorTrials } from "../shell/trial-calls.ts";
 import { UnitStops } from "../shell/unit-stops.ts";
 import { keepUnmanagedMark } from "../shell/unmanaged-mark.ts";
 import { openWitness } from "../shell/witnesses.ts";
+import { packResult } from "../wire/index.ts";
 import { answerQuery } from "./answer-queries.ts";
 import { BackendKeeper } from "./backend-keeper.ts";
 import { ConnectionKeeper } from "./connection-keeper.ts";
@@ -259,7 +260,9 @@ function openQueries(
     ),
     queries: {
       answer: (askId: number, query: NodeQuery) =>
-        void answer(query).then((reply) => post(parts, { kind: "queryAnswered", askId, reply })),
+        void answer(query).then((result) =>
+          post(parts, { kind: "queryAnswered", askId, reply: packResult(result) }),
+        ),
     },
   };
 }

@@ -366,7 +366,7 @@ suite("files that a person asked to see", () => {
     const { step, close } = openAgent();
     startPair(step);
     step(
-      { kind: "queryAnswered", askId: 1, reply: { kind: "answered", answerJson: file.text } },
+      { kind: "queryAnswered", askId: 1, reply: { kind: "answered", packedJson: file.text } },
       3,
     );
     const [text = ""] = close();

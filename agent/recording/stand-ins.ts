@@ -108,7 +108,7 @@ export class StandIns {
       return items.some((each, at) => each !== value[at]) ? items : value;
     }
     if (isShownFile(value)) return { ...value, text: this.#fill(value.text) };
-    if ("answerJson" in value) return { ...value, answerJson: this.#fill(`${value.answerJson}`) };
+    if ("packedJson" in value) return { ...value, packedJson: this.#fill(`${value.packedJson}`) };
     if (isStamp(value)) this.#hideForeignStamp(value.digest);
     if (isHello(value)) this.#hideForeignStamp(value.newer);
     let isSame = true;

@@ -89,6 +89,7 @@ export {
   parseKeyOffer,
   parseKeyStep,
 } from "./files/key-step-codec.ts";
+export { ANSWER_MAX_BYTES, packResult, unpackAnswer } from "./packed-answers.ts";
 export {
   encodeHeartbeatLine,
   HEARTBEAT_LINE_MAX,

@@ -314,6 +314,7 @@ export {
   QUERY_KINDS,
   type QueryAnswer,
   type QueryKind,
+  type QueryResult,
 } from "./node-query.ts";
 export {
   BACKEND_ORDERS_PREFIX,
@@ -330,10 +331,10 @@ export {
   parseEventsFile,
   parseQueryFile,
   QUERY_FILE,
-  queryFileOfReply,
+  queryFileOfResult,
   RETIRED_SYSCTL,
   ranksByClients,
-  replyOfQueryFile,
+  resultOfQueryFile,
   runningTotalOf,
   SIGNAL_INCARNATION,
   survivesEarlyTakeover,

@@ -97,6 +97,10 @@ export type NodeQuery<Kind extends QueryKind = QueryKind> = ValueOf<
 >;
 /** The answer to a query of this kind. */
 export type QueryAnswer<Kind extends QueryKind> = ValueOf<(typeof QUERIES)[Kind]["answer"]>;
+/** The JSON of an answer, or why there is none. */
+export type QueryResult =
+  | { readonly kind: "found"; readonly json: string }
+  | { readonly kind: "failed"; readonly text: string };
 /** How much work a listing of backends may cause. */
 export type BackendsDepth = NodeQuery<"backends">["depth"];
 

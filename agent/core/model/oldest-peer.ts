@@ -8,8 +8,7 @@
  * texts unfiltered (`takePart` in `ctl/report/collect-host.ts`).
  */
 import type { Instant } from "../../../base/index.ts";
-import { type NodeQuery, parseQuery } from "./node-query.ts";
-import type { QueryReply } from "./request.ts";
+import { type NodeQuery, parseQuery, type QueryResult } from "./node-query.ts";
 import {
   type ClientReport,
   findingOfState,
@@ -104,15 +103,15 @@ export function parseQueryFile(name: string): NodeQuery | null {
   return kind === "backends" ? parseQuery(JSON.stringify({ kind, depth })) : null;
 }
 
-/** The reply to a query as such a file. */
-export function queryFileOfReply(name: string, reply: QueryReply): ShownFile {
-  if (reply.kind === "failed") return { name, text: "", problem: reply.text };
-  return { name, text: reply.answerJson, problem: "" };
+/** The result of a query as such a file. */
+export function queryFileOfResult(name: string, result: QueryResult): ShownFile {
+  if (result.kind === "failed") return { name, text: "", problem: result.text };
+  return { name, text: result.json, problem: "" };
 }
 
-/** The reply that such a file stands for. */
-export function replyOfQueryFile([file]: readonly ShownFile[]): QueryReply {
-  if (file?.text) return { kind: "answered", answerJson: file.text };
+/** The result that such a file stands for. */
+export function resultOfQueryFile([file]: readonly ShownFile[]): QueryResult {
+  if (file?.text) return { kind: "found", json: file.text };
   return { kind: "failed", text: file?.problem || "no answer" };
 }
 

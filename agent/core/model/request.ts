@@ -134,8 +134,8 @@ export type ApiReply =
     }
   | { readonly kind: "done"; readonly notes: readonly string[] }
   | { readonly kind: "files"; readonly files: readonly ShownFile[] }
-  /** The answer to a query. The core passes it on unread, and the asker uses `parseAnswer`. */
-  | { readonly kind: "answered"; readonly answerJson: string }
+  /** The answer to a query, from `packResult`. The core passes it on unread. */
+  | { readonly kind: "answered"; readonly packedJson: string }
   | { readonly kind: "aside"; readonly progress: AsideProgress }
   /** A mistake of the person: nothing was changed. */
   | { readonly kind: "refused"; readonly problems: readonly Problem[] }

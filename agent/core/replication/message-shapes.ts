@@ -157,7 +157,7 @@ const REPLY: Shape<ApiReply> = oneOf(
   kind("applied", { cibVersion: TEXT, notes: TEXTS, savedOn: TEXTS, decisions: list(DECISION) }),
   kind("done", { notes: TEXTS }),
   kind("files", { files: list(object({ name: TEXT, text: TEXT, problem: TEXT })) }),
-  kind("answered", { answerJson: TEXT }),
+  kind("answered", { packedJson: TEXT }),
   kind("refused", { problems: list(PROBLEM) }),
   kind("failed", { text: TEXT }),
 );

@@ -28,7 +28,7 @@ import {
   parseQueryFile,
   parseReportPart,
   renderProblem,
-  replyOfQueryFile,
+  resultOfQueryFile,
 } from "../../core/model/index.ts";
 import {
   API_PROTOCOL,
@@ -45,6 +45,7 @@ import {
   PROBLEMS_MAX,
   PROBLEMS_METADATA,
   PROTOCOL_METADATA,
+  unpackAnswer,
 } from "../../wire/index.ts";
 import { renderLocalTime } from "../clock.ts";
 import { hideSecrets } from "../event-log.ts";
@@ -304,10 +305,10 @@ async function query(message: ApiMessage, parts: ApiServerParts): Promise<Answer
   const asked = parseQuery(textOf(message["queryJson"]));
   if (asked === null) return failedWith("a query that this release does not know");
   const given = await parts.handle({ kind: "query", node: textOf(message["node"]), query: asked });
-  const reply = given.kind === "files" ? replyOfQueryFile(given.files) : given;
-  return reply.kind === "answered"
-    ? answerWith({ answerJson: reply.answerJson })
-    : unexpected(reply);
+  if (given.kind !== "files" && given.kind !== "answered") return unexpected(given);
+  const result =
+    given.kind === "files" ? resultOfQueryFile(given.files) : unpackAnswer(given.packedJson);
+  return result.kind === "found" ? answerWith({ answerJson: result.json }) : unexpected(result);
 }
 
 async function inspectNow(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {

@@ -39,8 +39,8 @@ import {
   parseEventsFile,
   parseQueryFile,
   parseReportPart,
-  type QueryReply,
-  queryFileOfReply,
+  type QueryResult,
+  queryFileOfResult,
   type ResourceInspection,
   type ShownFile,
 } from "../../core/model/index.ts";
@@ -315,11 +315,11 @@ export function openFileReader(
   onRead: (askId: number, files: readonly ShownFile[]) => void,
   readReport: ReadReportPart,
   tellEvents: (name: string, after: number) => Promise<ShownFile>,
-  answerQuery: (query: NodeQuery) => Promise<QueryReply>,
+  answerQuery: (query: NodeQuery) => Promise<QueryResult>,
 ): FileReader {
   const read = async (name: string): Promise<ShownFile> => {
     const query = parseQueryFile(name);
-    if (query !== null) return queryFileOfReply(name, await answerQuery(query));
+    if (query !== null) return queryFileOfResult(name, await answerQuery(query));
     const part = parseReportPart(name);
     if (part !== null || name === DOCTOR_FILE) return readReport(name, part);
     const after = parseEventsFile(name);
