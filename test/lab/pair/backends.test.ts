@@ -85,9 +85,9 @@ for (const server of ["apache", "haproxy"] as const) {
       await untilTrue("clients are served", () => since(from, "answer 200").length >= count);
     }
 
-    /** The backends that answer six requests at an address. */
+    /** The backends that answer at an address. The steady client takes some of their turns. */
     async function usedAt(ip: string, ...words: string[]): Promise<string> {
-      const args = ["-sm5", "-w", " ", ...words, `http://${ip}/t2/[1-6]`];
+      const args = ["-sm5", "-w", " ", ...words, `http://${ip}/t2/[1-36]`];
       const { stdout } = await site.lab.client.run("curl", args);
       return [...new Set(stdout.trim().split(" "))].sort().join(" ");
     }
@@ -161,10 +161,9 @@ for (const server of ["apache", "haproxy"] as const) {
       await untilTrue("it is held", () =>
         since(from, "got 8091").some((line) => line.includes("hold")),
       );
-      await refused(standby, `lbctl backend disable ${at(8091)} --wait=1`, {
-        status: 1,
-        says: ["still has 1 open"],
-      });
+      const late = await standby.run("lbctl", ["backend", "disable", at(8091), "--wait=1"]);
+      assert.equal(late.status, 1);
+      assert.match(late.stderr, /^Waiting: .* has 1 open .*\nError: .* still has 1 open .*\n$/);
       await tell("release");
       await must(standby, `lbctl backend disable ${at(8091)} --wait`);
       assert.equal((await held).status, 0);
@@ -282,6 +281,15 @@ for (const server of ["apache", "haproxy"] as const) {
         .find(({ address }) => address === at(8093))
         ?.hosts.map(({ state, health }) => `${state} ${health}`);
       assert.deepEqual(states, ["enabled down", "enabled down"]);
+      const readDown = async () =>
+        (await must(site.second, "lbctl metrics")).match(/^lb_cluster_backend_down\{.*/gm) ?? [];
+      const named = (await readDown()).map((line) =>
+        /:(\d+)",node="(.+)"\} 1$/.exec(line)?.slice(1),
+      );
+      assert.deepEqual(named.toSorted(), [
+        ["8093", site.first.name],
+        ["8093", site.second.name],
+      ]);
       const last = await site.first.run("lbctl", ["backend", "disable", at(8091), at(8092)]);
       assert.deepEqual(
         [last.status, /t2 would have no working backend/.test(last.stderr)],
@@ -289,6 +297,7 @@ for (const server of ["apache", "haproxy"] as const) {
       );
       await tell("start 8093");
       await Promise.all(site.lab.hosts.map(isNamed(false)));
+      await untilTrue("no backend is down", async () => (await readDown()).length === 0);
     });
   });
 }
