@@ -98,6 +98,14 @@ suite("listening sockets", () => {
     );
   });
 
+  test("nobody else is looked at for a port that the server's parent holds", async () => {
+    const wanted = [{ ip: null, port: await listen("127.0.0.1") }];
+    assert.deepEqual(
+      checkPorts(wanted, () => assert.fail("searched"), process.pid),
+      [],
+    );
+  });
+
   test("a port whose holder ends meanwhile is free", async () => {
     const script =
       'require("net").createServer().listen(0, function () {' +
@@ -105,8 +113,8 @@ suite("listening sockets", () => {
     const child = spawn(process.execPath, ["-e", script]);
     const [line] = await once(child.stdout, "data");
     const port = Number(String(line));
-    const isOwn = (pid: number): boolean => {
-      process.kill(pid, "SIGKILL");
+    const isOwn = (): boolean => {
+      child.kill("SIGKILL");
       while (readListening().some((socket) => socket.port === port));
       return false;
     };

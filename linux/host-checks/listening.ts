@@ -121,13 +121,16 @@ export function findSocketOwners(inode: string): SocketOwner[] {
 
 /**
  * Finds what is in the way of a server's ports. `isOwn` is true for the server's own processes,
- * which may hold them. The processes of the host are searched only when something is in the way.
+ * which may hold them. The processes of the host are searched only when something is in the way
+ * that its running parent does not hold, because a busy server has thousands of open files.
  */
 export function checkPorts(
   wanted: readonly WantedPort[],
   isOwn: (pid: number) => boolean,
+  parentPid?: number,
 ): Obstacle[] {
-  const sockets = readListening();
+  const ofParent = new Set(parentPid === undefined ? [] : socketsOf(parentPid));
+  const sockets = readListening().filter(({ inode }) => !ofParent.has(inode));
   return wanted.flatMap((each) => {
     for (const socket of sockets.filter((one) => isInTheWay(one, each))) {
       const owners = findSocketOwners(socket.inode);

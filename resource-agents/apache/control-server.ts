@@ -81,7 +81,7 @@ import { type Listen, toWantedPort } from "./config-facts.ts";
 import { describeAfterFirstStart } from "./first-start.ts";
 import { findServerProcesses, readServerProcess } from "./processes.ts";
 import { explainRefusal, lastRunConfig, listTouchedByTest, type RunConfig } from "./run-config.ts";
-import { describeServer, findParentOrLeft, type Server } from "./server.ts";
+import { describeServer, findParent, findParentOrLeft, type Server } from "./server.ts";
 import { findFittingUnit, findServerUnit } from "./server-environment.ts";
 import { type ApacheSettings, neededFiles } from "./settings.ts";
 import { listLoadedPaths } from "./site-paths.ts";
@@ -519,7 +519,7 @@ function explainListenFaults(config: RunConfig, settings: ApacheSettings): strin
 
 function findTakenPorts({ facts: { listens } }: RunConfig, settings: ApacheSettings): Obstacle[] {
   const isOwn = (pid: number): boolean => readServerProcess(pid, settings) !== null;
-  return checkPorts(listens.map(toWantedPort), isOwn);
+  return checkPorts(listens.map(toWantedPort), isOwn, findParent(settings)?.pid);
 }
 
 /**
