@@ -22,7 +22,7 @@ const whole = {
   "lb-agent": "agent/main.ts",
   "lb-heartbeat": "agent/heartbeat.ts",
   "lb-alert": "agent/alert-program.ts",
-  "lb-deploy": "site/deploy-program.ts",
+  "lb-deploy-code": "site/deploy-program.ts",
   "lb-site": "site/site-program.ts",
   "lb-self-test": "agent/self-test-program.ts",
   "lb-ocf": "resource-agents/ocf.ts",
@@ -58,6 +58,7 @@ const codeCache = await buildInParts("code-cache", "ctl/code-cache.ts");
 const entry = join(fresh, "lbctl.cjs");
 const loadParts = 'require = require("./code-cache.cjs").loadParts(__dirname, require);\n';
 writeFileSync(entry, `${loadParts}${readFileSync(entry, "utf8")}`);
+await buildDeployEntry();
 const page = await build({
   absWorkingDir: root,
   bundle: true,
@@ -86,6 +87,26 @@ rmSync(former, { recursive: true, force: true });
 if (existsSync(join(root, "dist"))) renameSync(join(root, "dist"), former);
 renameSync(fresh, join(root, "dist"));
 rmSync(former, { recursive: true, force: true });
+
+/**
+ * lb-deploy starts for each deployment, so it uses the cache of compiled code too. It stays one
+ * part, because it may outlive an upgrade. V8 takes cached code only with the flags that it was
+ * compiled with, so Node.js's own modules are loaded before the flags change, and the part after.
+ */
+async function buildDeployEntry() {
+  const { imports } = inWhole.metafile.outputs["dist.new/lb-deploy-code.cjs"];
+  const modules = [...new Set(imports.map(({ path }) => path))];
+  const contents = `${modules.map((name) => `import "${name}";`).join("")}
+    import { tuneEngine } from "./agent/shell/engine-settings.ts";
+    tuneEngine("deployStart");`;
+  await build({
+    ...options,
+    stdin: { contents, resolveDir: root },
+    outfile: "dist.new/lb-deploy.cjs",
+    treeShaking: true,
+    footer: { js: `${loadParts}require("./lb-deploy-code.cjs");` },
+  });
+}
 
 /** Puts compiled messages in the place of those that are read from the .proto files at each start. */
 function compiledMessages() {

@@ -7,7 +7,6 @@
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { REVISIONS_FOLDER } from "../agent/core/deployment/index.ts";
-import { tuneEngine } from "../agent/shell/engine-settings.ts";
 import {
   checkRestore,
   RevisionStore,
@@ -25,8 +24,6 @@ const [mode, stateFolder = "", configFolder = "", runFolder = "", node = "", pee
   process.argv.slice(2);
 
 async function run(): Promise<void> {
-  // On the command line these flags would make Node.js compile its own modules at each start.
-  tuneEngine("deployStart");
   const store = new RevisionStore(join(stateFolder, REVISIONS_FOLDER));
   const closed = [stateFolder, configFolder, runFolder].filter((folder) => folder !== "");
   const host = { node, runFolder, stateFolder, closed };
