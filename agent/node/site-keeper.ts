@@ -53,14 +53,15 @@ export class SiteKeeper {
     this.#ports = ports;
     const deliver = (text: string): void => this.#comparer.take(text);
     this.channel = new SideChannel("sites", { send, log: ports.log, deliver });
+    const isDeploying = () => existsSync(join(stateFolder, REVISIONS_FOLDER, OPEN_DEPLOYMENT));
     this.#comparer = new SiteComparer({
       ...{ stateFolder, onCompared },
       program: [process.execPath, join(programFolder, "lb-site.cjs")],
       run: (command, args, options) => ports.runCommand(command, args, { ...options, signal }),
       describe: (resource) => this.#describe(resource),
       listServers: () => listComparedServers(state()),
-      isDeploying: () => existsSync(join(stateFolder, REVISIONS_FOLDER, OPEN_DEPLOYMENT)),
-      isBusy: () => isWorkUnderWay(state()),
+      isDeploying,
+      isBusy: () => isWorkUnderWay(state()) || isDeploying(),
       send: (text) => this.channel.send(text),
       onDropped: (problem) => this.channel.reportDropped(problem),
       listServing: () => listServing(state()),

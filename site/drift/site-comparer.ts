@@ -15,7 +15,7 @@ const PATIENCE_MS = 25_000;
 export interface ComparerPorts extends Omit<SitePorts, "calls">, CallPorts {
   /** The servers whose files both hosts compare. */
   readonly listServers: () => readonly string[];
-  /** True while operations run: a failover gets the host to itself. */
+  /** True during operations and deployments. These get the host to themselves. */
   readonly isBusy: () => boolean;
   readonly onCompared: (reports: readonly SiteReport[]) => void;
 }
