@@ -56,7 +56,7 @@ import { findFiles, listSeeds, scanFiles } from "../files/scan-files.ts";
 import { listStockFiles } from "../files/stock-files.ts";
 import { Stopped } from "../files/stopped.ts";
 import { readUndated } from "../files/time-of-writing.ts";
-import { openConfigurationTest, type SiteSource } from "../inventory/index.ts";
+import { listExcluded, openConfigurationTest, type SiteSource } from "../inventory/index.ts";
 import type { ContentLayout, HostContent } from "../plan/content-layout.ts";
 import type { ContentPlan } from "../plan/plan-content.ts";
 import type { AgentLink } from "./agent-link.ts";
@@ -314,7 +314,7 @@ const ANSWERS: {
     };
   },
   content: async (host, { resource, layout, paths, withData }) => {
-    const { excluded } = await (await serverOf(host, resource)).readScope(layout);
+    const excluded = listExcluded(await (await serverOf(host, resource)).readSource());
     const found = scanContent(layout, { excluded, closed: host.closed });
     const pack = (bytes: Buffer): string => host.store.addBytes(bytes);
     const data = withData ? readContent(layout, found.data, pack, found.databases) : found.data;

@@ -419,7 +419,8 @@ async function describeLeft(
   { here, there, content, renewals, site, pair, source, restored }: Found,
 ): Promise<Pick<ShownPlan, "data" | "left">> {
   const hasChanges = site.changes.length + content.patch.length > 0;
-  const uncopied = restored ? [] : listUncopied(source, hasChanges);
+  const deployedAtMs = pair.current?.atWallMs ?? 0;
+  const uncopied = restored ? [] : listUncopied(source, { hasChanges, deployedAtMs });
   const own = new Set([here, there].flatMap(({ scope }) => scope.data ?? []));
   const listGates = openGateLister();
   const skipped = [

@@ -33,12 +33,20 @@ export function isRestartDue(
 ): boolean {
   const [from, to] = [store.readFiles(sides[0]), store.readFiles(sides[1])];
   const all = listChanges(from, to).map(({ path }) => path);
+  if (all.length === 0) return false;
   if (all.some((path) => !isByProduct(path) && isReadAtStart?.(path))) return true;
   // Scripts of a site have lines with `export` too.
   const changed = all.filter((path) => !CONTENT.test(path));
   const paths = [...new Set([...configs, ...changed])];
+  const texts = new Map<string, string>();
+  const readOnce = (entry: FileEntry | undefined): string => {
+    const key = `${entry?.kind} ${entry?.content}`;
+    const text = texts.get(key) ?? readText(store, entry);
+    texts.set(key, text);
+    return text;
+  };
   const textOf = (files: Files): string =>
-    joinFiles(paths.map((path) => readText(store, followLinks(files, path))));
+    joinFiles(paths.map((path) => readOnce(followLinks(files, path))));
   return rule(textOf(byPath(from)), textOf(byPath(to)));
 }
 

@@ -39,6 +39,8 @@ import { digestFile } from "./read-entry.ts";
 import { inFolder, namingFolder, placeOf, withOpen } from "./real-paths.ts";
 import { Stopped } from "./stopped.ts";
 
+const LISTS_KEPT_MAX = 6;
+
 /** The revisions of a resource, with the facts by which a backup finds its content. */
 export type StoredList = RevisionList & { readonly site?: SiteSource };
 
@@ -47,6 +49,8 @@ export class RevisionStore {
   readonly #folder: string;
   /** New objects that are not durable yet, with their temporary files. */
   readonly #unsettled = new Map<string, string>();
+  /** The lists of files that were read last. A deployment asks for the same few again and again. */
+  readonly #lists = new Map<string, readonly FileEntry[]>();
 
   constructor(folder: string) {
     this.#folder = folder;
@@ -128,7 +132,11 @@ export class RevisionStore {
 
   /** The files of a revision; "": there is none. */
   readFiles(digest: string): readonly FileEntry[] {
-    return digest === "" ? [] : this.open(digest, openFileList);
+    if (digest === "") return [];
+    const files = this.#lists.get(digest) ?? this.open(digest, openFileList);
+    if (this.#lists.size >= LISTS_KEPT_MAX && !this.#lists.has(digest)) this.#lists.clear();
+    this.#lists.set(digest, files);
+    return files;
   }
 
   listResources(): readonly string[] {

@@ -88,7 +88,10 @@ export function describeLimit(): string {
 }
 
 /** The used paths that neither a deployment nor a package brings: first those that it reads. */
-export function listOwnFiles(source: SiteSource): readonly string[] {
+export function listOwnFiles(
+  source: SiteSource,
+  isWanted: (path: string) => boolean = () => true,
+): readonly string[] {
   const { items, scope, ofReleases } = takeInventory(source);
   const configured = new Set(source.paths?.map(({ path }) => path));
   const isLeft = (path: string): boolean =>
@@ -112,7 +115,7 @@ export function listOwnFiles(source: SiteSource): readonly string[] {
         .map((name) => (isLeft(name) && !isWithin(name, "/usr/share") ? resolve(name) : path)),
     );
   const all = [...read, ...roots, ...ofReleases].filter(
-    (path) => path !== STOCK_ROOT && isLeft(path),
+    (path) => path !== STOCK_ROOT && isLeft(path) && isWanted(path),
   );
   const stock = roots.includes(STOCK_ROOT) ? listOwnOfStockRoot(source) : [];
   return [...new Set([...withoutPackaged(all), ...stock])].filter(isLeft);

@@ -1,6 +1,13 @@
 export { listAdoptedRoots, readStoredList, withFormerWriter } from "./adopted-roots.ts";
 export { ACME_STATE, openConfigurationTest } from "./configuration.ts";
-export { COPIED_MAX, ENTRIES_MAX, SEED_MAX, takeInventory } from "./inventory.ts";
+export {
+  COPIED_MAX,
+  ENTRIES_MAX,
+  listExcluded,
+  OF_PACKAGES,
+  SEED_MAX,
+  takeInventory,
+} from "./inventory.ts";
 export {
   type Inventory,
   type InventoryItem,

@@ -51,7 +51,7 @@ const SYSTEM_FOLDER = /^\/(?:etc|tmp|home|root|(?:usr|var)(?:\/(?:share|lib|loca
 const SYSTEM_TREE =
   /^\/(?:proc|sys|dev|run|var\/log|usr\/share\/doc|(?:etc|var\/lib)\/lb-cluster)\//;
 /** Roots that come with packages, and so differ while one host is upgraded. */
-const OF_PACKAGES = /^\/usr\/(?:share|lib|lib64)\/(?!nginx\/html(?:\/|$))/;
+export const OF_PACKAGES = /^\/usr\/(?:share|lib|lib64)\/(?!nginx\/html(?:\/|$))/;
 const ROOT_ROLES: readonly ItemRole[] = ["root", "variable-root", "linked"];
 const KINDS: Partial<Record<ItemRole, SiteKind>> = {
   certificate: "certificates",
@@ -73,6 +73,15 @@ export function takeInventory(
   const shared = [...mounts, ...(source.clusterMounts ?? [])];
   const usual = { isQuick: false, entriesMax: ENTRIES_MAX, unentered: [] };
   return new InventoryReader(source, shared, { ...usual, ...options }).read();
+}
+
+/** The patterns of all that no deployment copies. */
+export function listExcluded(source: SiteSource): readonly string[] {
+  return [...NEVER_COPIED, ...listOwnExcluded(source)];
+}
+
+function listOwnExcluded({ ignored, excluded }: SiteSource): readonly string[] {
+  return [...ignored, ...excluded.map(plainPath)];
 }
 
 interface InventoryOptions {
@@ -120,7 +129,7 @@ class InventoryReader {
     this.#found = findPlaces(source, this.#follow);
     this.#isWritable = openWriteTest(source.configs);
     this.#isConfiguration = openConfigurationTest(source, this.#follow);
-    this.#excluded = [...source.ignored, ...source.excluded.map(plainPath)];
+    this.#excluded = listOwnExcluded(source);
     const { places, trees, named } = this.#found;
     const having = (roles: readonly ItemRole[]): readonly string[] =>
       [...places.values()].flatMap(({ real, role }) => (roles.includes(role) ? real : []));
@@ -185,7 +194,7 @@ class InventoryReader {
     const data = items.flatMap(({ path, notCopied }) =>
       notCopied === "writable" && this.#isIncluded(path) ? path : [],
     );
-    const excluded = [...NEVER_COPIED, ...this.#excluded];
+    const excluded = listExcluded(this.#source);
     const scope = { trees, shared: CERTIFICATE_FOLDERS, excluded, data };
     const links = new Map(unfollowed.map((one) => [one.real, one.end]));
     const ends = [...links].flatMap(([link, path]) =>
