@@ -177,16 +177,34 @@ suite("a command that takes an access rule back", () => {
     assert.equal(await rollBack({ revision: 2 }), `ip1 ${PAY}`);
   });
 
-  test("a folder that drops the rule publishes pages, and stops for an upload", async () => {
-    await deploy(LOGIN, { "www/staff/page": "1" });
-    await put("ip2", { [PAY]: "1" });
+  /** Deploys a folder with these rules and pages, and gives the same as `rollBack`. */
+  async function handIn(rules: string, pages: Record<string, string> = {}) {
     const folder = new SiteFolder();
-    folder.put({ [pair.site.at("conf/main.conf")]: render("") });
-    const command = { revision: null, from: folder.top, overwrites: true };
-    assert.equal(await rollBack(command), `ip2 ${PAY}`);
-    await put("ip2", { [PAY]: null });
-    assert.equal(await rollBack(command), 0);
+    for (const [name, text] of Object.entries({ ...pages, "conf/main.conf": render(rules) }))
+      folder.put({ [pair.site.at(name)]: text });
+    const result = await rollBack({ revision: null, from: folder.top, overwrites: true });
     folder.remove();
+    return result;
+  }
+
+  test("a folder that drops the rule publishes its own pages, and stops for an upload", async () => {
+    assert.equal(await handIn(LOGIN, { "www/staff/page": "1" }), 0);
+    await put("ip2", { [PAY]: "1" });
+    assert.equal(await handIn("", { "www/staff/page": "1" }), `ip2 ${PAY}`);
+    await put("ip2", { [PAY]: null });
+    assert.equal(await handIn("", { "www/staff/page": "1" }), 0);
+  });
+
+  test("a folder that drops the rule stops for a page that was deployed in place", async () => {
+    await deploy(LOGIN, { [PAY]: "1" });
+    assert.equal(await handIn(""), `ip1 ${PAY}`);
+  });
+
+  test("a folder may reword a rule whose effect is not known, and may not drop it", async () => {
+    const block = (own: string) => `if ($remote_addr !~ ${own}) { return 403; }`;
+    await deploy(block("^10"), { [PAY]: "1" });
+    assert.equal(await handIn(""), `ip1 ${PAY}`);
+    assert.equal(await handIn(block("^10|^172")), 0);
   });
 
   test("a join stops for the closed files of the joining host's own site", async () => {

@@ -8,7 +8,7 @@ import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
 import { compareText, isWithin } from "../../base/index.ts";
 import type { Way } from "../../resource-agents/server-process/file-access.ts";
 import { digestFile } from "../files/read-entry.ts";
-import { inFolder, lstatOf, unlessChanged } from "../files/real-paths.ts";
+import { inFolder, lstatOf, openResolver, unlessChanged } from "../files/real-paths.ts";
 import type { ViewChange } from "./changed-view.ts";
 import { listStepsBack, type SiteHistory, type StepBack } from "./earlier-states.ts";
 import { isAsOpen, type NamedSite, ServedFiles } from "./served-files.ts";
@@ -20,8 +20,11 @@ export interface GoingBack extends NamedSite {
   readonly history: SiteHistory;
   /** True for a file that the returning configuration has served as it is now. */
   readonly wasServed?: (file: WalkedFile) => boolean;
-  /** The real paths that the operator means to publish. It is asked only if a file would open. */
-  readonly listIntended?: () => Promise<ReadonlySet<string>>;
+  /**
+   * True for the operator's new files, from a folder. They publish the pages of earlier folders,
+   * and may reword a rule whose effect is not known, such as a test of the client's address.
+   */
+  readonly isEdit?: boolean;
 }
 
 /** A file that is closed in all states that were looked at so far. */
@@ -55,8 +58,15 @@ export async function findOpened(given: GoingBack): Promise<readonly string[]> {
     [closed, later] = [result.closed, earlier];
   }
   const opened = [...hidden, ...closed].flatMap(({ real, hasRule }) => (hasRule ? real : []));
-  const intended = opened.length > 0 ? await given.listIntended?.() : undefined;
-  return opened.filter((real) => !intended?.has(real)).sort(compareText);
+  const isSpared = given.isEdit === true && opened.length > 0;
+  const ofFolders = new Set(isSpared ? listSingles(given.history.present) : []);
+  return opened.filter((real) => !ofFolders.has(real)).sort(compareText);
+}
+
+/** The real paths of the files that a revision has outside of the server's folders. */
+function listSingles(files: readonly FileEntry[]): readonly string[] {
+  const follow = openResolver();
+  return files.flatMap(({ path, isSingle }) => (isSingle ? follow(path).real : []));
 }
 
 /** The files that are more open after the command than in one of the present states. */
@@ -72,13 +82,19 @@ function listClosed(given: GoingBack, next: ServedFiles, present: readonly Serve
       deciding.some((path) => isAbove(path, named) || isAbove(path, real) || isWithin(path, real)),
   );
   const closed: Closed[] = [];
+  const view = (ways: readonly Way[]) => (given.isEdit ? ways.map(withoutWording) : ways);
   walkRoots(roots, next.view, (file) => {
     const wanted = next.listWays(file);
-    const state = present.find((one) => !isAsOpen(one.listWays(file), wanted));
+    const state = present.find((one) => !isAsOpen(view(one.listWays(file)), view(wanted)));
     if (state === undefined || given.wasServed?.(file)) return;
     closed.push({ ...file, wanted, ...describeRule(state, file), isCarried: false });
   });
   return closed;
+}
+
+/** Leaves only the number of the conditions. */
+function withoutWording(way: Way): Way {
+  return { ...way, conditions: way.conditions.map((_text, at) => String(at)) };
 }
 
 /** True for a link on the way to a root, and for a hidden file in a folder above it. */

@@ -38,7 +38,6 @@ import {
 } from "../../resource-agents/server-process/site-path.ts";
 import { diffConfigurations, toViewChanges } from "../access/changed-view.ts";
 import { isAmong } from "../access/find-opened.ts";
-import { spareOwnPages } from "../access/own-pages.ts";
 import { refuseOpening } from "../access/refuse-opening.ts";
 import { readCommonState, recordCommonState, toStored } from "../drift/baseline.ts";
 import { type HostHistory, readMarks } from "../drift/reverted-host.ts";
@@ -498,9 +497,7 @@ async function checkAccess(host: Host, asked: Requests["checkAccess"][0]): Promi
     ],
     history,
     // A joining host has no records. The files that the other one has too are the site's.
-    ...(list.inForce === 0
-      ? { wasServed: isAmong(common) }
-      : asked.isFolder && spareOwnPages(history)),
+    ...(list.inForce === 0 ? { wasServed: isAmong(common) } : { isEdit: asked.isFolder }),
   });
   return null;
 }
