@@ -263,13 +263,14 @@ for (const server of ["apache", "haproxy"] as const) {
 
     test("one backend that is down is named on both hosts, until it is back", async () => {
       const isNamed = (wanted: boolean) => (host: Host) =>
-        untilStatus(
-          host,
-          `backend-down is ${wanted}`,
-          ({ findings }) =>
-            findings.some(({ code, text }) => code === "backend-down" && text.includes("8093")) ===
-            wanted,
-        );
+        untilStatus(host, `backend-down is ${wanted}`, ({ findings }) => {
+          const named = findings.filter(
+            ({ code, text }) => code === "backend-down" && text.includes("8093"),
+          );
+          // Either host may notice it first.
+          const isOfBoth = named.some(({ text }) => /down for \S+ and /.test(text));
+          return wanted ? isOfBoth : named.length === 0;
+        });
       await tell("stop 8093");
       await Promise.all(site.lab.hosts.map(isNamed(true)));
       assert.match(
