@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { suite, test } from "mocha";
 import type { FromDeployer } from "../../agent/core/deployment/index.ts";
 import { AgentLink } from "./agent-link.ts";
@@ -14,7 +15,7 @@ const REMEMBER = { step: "remember", resources: ["web"], isCaller: false };
 const PARCEL = { scope: { trees: [], shared: [], excluded: [] }, files: "a", gone: [] };
 
 /** The link of ip1, with a mock in the place of the pipe to its agent. */
-function openLink() {
+function openLink(value?: object) {
   const link = new AgentLink<object>({ node: "ip1", peer: "ip2" }, DEPLOY_CALL_CHECKS);
   const [sent, dropped, served]: [{ id: number; stop?: object }[], string[], object[]] = [
     [],
@@ -26,7 +27,7 @@ function openLink() {
     if (said.kind === "dropped") dropped.push(said.problem);
   };
   const on = mock.method(process, "on", () => process);
-  const onCall = async (call: object) => ({ value: served.push(call), stop: null });
+  const onCall = async (call: object) => ({ value: value ?? served.push(call), stop: null });
   link.listen({ onCall, onClient() {}, onPeer() {}, onEnd() {} });
   const hear = Object(on.mock.calls.find((one) => one.arguments[0] === "message")?.arguments[1]);
   on.mock.restore();
@@ -38,7 +39,7 @@ function openLink() {
     take({ id: sent.at(-1)?.id, json, stop: null });
     return asked;
   };
-  return { takeText, take, ask, sent, dropped, served };
+  return { link, takeText, take, ask, sent, dropped, served };
 }
 
 suite("the texts of the peer's lb-deploy", () => {
@@ -47,6 +48,29 @@ suite("the texts of the peer's lb-deploy", () => {
     const texts = ["", ".{", ".null", '.{"id":1}', '.{"id":1,"json":"null","stop":7}'];
     for (const text of texts) takeText(text);
     assert.deepEqual([dropped.length, sent], [texts.length, []]);
+  });
+
+  test("a long answer is compressed only for a caller that can unpack it", async () => {
+    const value = Array.from({ length: 2000 }, () => "ok");
+    const [caller, peer] = [openLink(), openLink(value)];
+    const asked = caller.link.call({ kind: "members", members: [] });
+    const [{ id, ...call } = { id: 0 }] = caller.sent;
+    peer.take({ id, ...call });
+    peer.take({ id, ...call, unpacks: undefined });
+    await nextTurn();
+    const [packed = {}, plain] = peer.sent;
+    assert.deepEqual(plain, { id, json: JSON.stringify(value), stop: null });
+    assert.ok(JSON.stringify(packed).length < 500);
+    caller.take(packed);
+    assert.deepEqual(await asked, value);
+  });
+
+  test("a compressed answer that is damaged fails the call, and is reported", async () => {
+    const { link, take, sent, dropped } = openLink();
+    const asked = link.call({ kind: "members", members: [] });
+    take({ id: sent[0]?.id, json: "damaged", isPacked: true, stop: null });
+    await assert.rejects(asked);
+    assert.equal(dropped.length, 1);
   });
 
   test("the text that only starts the process is none of those", () => {

@@ -1,5 +1,6 @@
 /** The way from `lb-deploy` to its agent, and through it to the `lb-deploy` of the peer. */
 import type { Socket } from "node:net";
+import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import type {
   DeployedServer,
   DeployStop,
@@ -9,6 +10,7 @@ import type {
 import {
   type ApiReply,
   type ApiRequest,
+  FLAG,
   fitsShape,
   NUMBER,
   nullable,
@@ -26,11 +28,24 @@ const PIECE_CHARACTERS = 500_000;
 const [MORE, LAST] = ["+", "."];
 
 /** The agent's own texts pose as answers, and have no `stop`. */
-const ANSWER = object({ id: NUMBER, json: TEXT, stop: optional(nullable(STOP)) });
+const ANSWER = object({
+  id: NUMBER,
+  json: TEXT,
+  isPacked: optional(FLAG),
+  stop: optional(nullable(STOP)),
+});
+/** A longer answer is compressed if the caller `unpacks`: each packet costs both agents time. */
+const PLAIN_CHARACTERS_MAX = 4000;
+const UNPACKED_BYTES_MAX = 256 * 2 ** 20;
 
 type PeerLine<Call> =
-  | { readonly id: number; readonly call: Call }
-  | { readonly id: number; readonly json: string; readonly stop: DeployStop | null };
+  | { readonly id: number; readonly call: Call; readonly unpacks: true }
+  | {
+      readonly id: number;
+      readonly json: string;
+      readonly isPacked?: true;
+      readonly stop: DeployStop | null;
+    };
 
 /** What comes in. `onCall` answers the peer; it never rejects. */
 export interface LinkListener<Call> {
@@ -116,7 +131,7 @@ export class AgentLink<Call> {
         this.tell({ kind: "dropped", problem });
         reject(new Stopped("failed", problem, { node: this.#peer }));
       });
-      if (this.#hasPeer) this.#send({ id, call });
+      if (this.#hasPeer) this.#send({ id, call, unpacks: true });
       else this.#fail(id);
     });
   }
@@ -148,20 +163,44 @@ export class AgentLink<Call> {
     if (piece.startsWith(MORE)) return;
     const line = parseJson(this.#pieces);
     this.#pieces = "";
-    const { id, call } = asObject(line);
-    if (fitsShape(ANSWER, line)) take(this.#calls, line.id)?.(line.json, line.stop ?? null);
-    else if (typeof id === "number" && call !== undefined) this.#takeCall(id, call, onCall);
+    const { id, call, unpacks } = asObject(line);
+    if (fitsShape(ANSWER, line))
+      take(this.#calls, line.id)?.(
+        line.isPacked ? unpack(line.json) : line.json,
+        line.stop ?? null,
+      );
+    else if (typeof id === "number" && call !== undefined)
+      this.#takeCall({ id, call, unpacks: unpacks === true }, onCall);
     else this.tell({ kind: "dropped", problem: "a text that is no call and no answer" });
   }
 
-  #takeCall(id: number, call: unknown, onCall: LinkListener<Call>["onCall"]): void {
-    const answer = (stop: DeployStop | null, value: unknown = null): void =>
-      this.#send({ id, json: JSON.stringify(value), stop });
+  #takeCall(
+    { id, call, unpacks }: { id: number; call: unknown; unpacks: boolean },
+    onCall: LinkListener<Call>["onCall"],
+  ): void {
+    const answer = (stop: DeployStop | null, value: unknown = null): void => {
+      const json = JSON.stringify(value);
+      if (!unpacks || json.length <= PLAIN_CHARACTERS_MAX) this.#send({ id, json, stop });
+      else this.#send({ id, json: pack(json), isPacked: true, stop });
+    };
     const refusal = this.#checks.refuseCall(call);
     if (refusal === null)
       void onCall(asChecked(call)).then(({ value, stop }) => answer(stop, value));
     else answer({ code: "failed", node: this.#node, subject: refusal.problem });
     if (refusal?.isMalformed) this.tell({ kind: "dropped", problem: refusal.problem });
+  }
+}
+
+function pack(json: string): string {
+  return deflateRawSync(json, { level: constants.Z_BEST_SPEED }).toString("base64");
+}
+
+function unpack(packed: string): string {
+  try {
+    const limit = { maxOutputLength: UNPACKED_BYTES_MAX };
+    return inflateRawSync(Buffer.from(packed, "base64"), limit).toString();
+  } catch {
+    return ""; // It fails the check of answers, which reports it.
   }
 }
 
