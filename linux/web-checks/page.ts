@@ -253,7 +253,8 @@ function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page>
     request.on("error", fail).on("close", () => fail(new Error("closed without an answer")));
     request.on("response", (response) => {
       // Node.js would close after a HEAD response without a length, although no body can follow.
-      if (agent && response.headers.connection === "keep-alive") request.shouldKeepAlive = true;
+      if (agent && response.headers.connection?.toLowerCase() === "keep-alive")
+        request.shouldKeepAlive = true;
       const head = readHead(response, url);
       const headAtMs = performance.now();
       const chunks: Buffer[] = [];

@@ -69,9 +69,9 @@ const ANSWER_MAX_MS = 5000;
 /** Pages that are still open after this time count as not probed. */
 const PROBING_MAX_MS = 60_000;
 const AT_ONCE = 8;
-/** With more requests, up to `RUN_MAX` of one site share a connection. */
-const SHARING_MIN = 64;
-const RUN_MAX = 8;
+/** With more requests, up to `RUN_MAX` of them share a connection. */
+const SHARING_MIN = 32;
+const RUN_MAX = 32;
 /** A resumed TLS session would not show the certificate. */
 const SHARED = { keepAlive: true, maxSockets: 1, maxCachedSessions: 0 };
 
@@ -268,15 +268,19 @@ export async function probePages(
   return answers.flat();
 }
 
-/** Neighbours with the same site and listener. A TLS handshake costs far more than a request. */
+/**
+ * Neighbours with the same listener, because a connection costs more than a request. With TLS it
+ * belongs to one site. Each worker of `inTurns` gets a run.
+ */
 function splitRuns(pages: readonly ProbedPage[]): readonly (readonly ProbedPage[])[] {
   const runs: ProbedPage[][] = [];
+  const lengthMax = Math.min(RUN_MAX, Math.ceil(pages.length / AT_ONCE));
   for (const page of pages) {
     const run = runs.at(-1) ?? [];
     const [first] = run;
-    const isSame =
-      first?.host === page.host && first.port === page.port && first.site === page.site;
-    if (isSame && run.length < RUN_MAX) run.push(page);
+    const isOfListener = first?.host === page.host && first.port === page.port;
+    const mayShare = isOfListener && (page.speaks === "http" || first.site === page.site);
+    if (mayShare && run.length < lengthMax) run.push(page);
     else runs.push([page]);
   }
   return runs;
