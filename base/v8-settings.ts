@@ -17,7 +17,6 @@
  *                 the earlier optimization        41 % more when idle
  *                 --single-threaded               8 % more when idle
  *                 --always-sparkplug              8 % more when idle
- *   lb-deploy     --optimize-for-size             2.5 times the memory for 40 MB of configuration
  *
  * With 198 addresses, the agent's live objects take about 20 MiB. The rest of a large heap is
  * garbage from moves, which an idle agent would never collect. With these settings its memory
@@ -29,7 +28,8 @@
  *
  * Two settings are refused. With a young generation of 1 MiB and no optimizing compiler, a move of
  * 198 addresses takes 2.4 times the processor time, and loses leases. `--optimize-for-size` saves
- * lb-heartbeat less than 3 MiB, and each further collection delays a token.
+ * lb-heartbeat less than 3 MiB, and each further collection delays a token. It saves lb-deploy
+ * less than 8 MiB, and costs a large deployment a third more processor time.
  *
  * A flag that a V8 does not know keeps the process from starting if it is on the command line. So
  * only those stand there that cannot be set later.
@@ -42,17 +42,19 @@ export function v8Settings(version: string) {
     version.startsWith("11.")
       ? `--interrupt-budget=${bytes}`
       : `--invocation-count-for-turbofan=${calls}`;
+  /** For the agent and for lb-deploy. */
+  const inBursts = [
+    // By default garbage grows to three times the live heap, and an idle process keeps that.
+    "--heap-growing-percent=30",
+    // Optimizing the code of one burst of work takes as long as running it.
+    optimizeAfter(1_500_000, 30_000),
+    // The young generation is too small to share: waiting for other threads takes longer.
+    "--no-parallel-scavenge",
+  ];
   return {
     /** In `NODE_OPTIONS`, where operators can override it. lb-agent.service repeats it. */
     agentEnvironment: ["--max-semi-space-size=4"],
-    agentStart: [
-      // By default garbage grows to three times the live heap, and an idle agent keeps that.
-      "--heap-growing-percent=30",
-      // The agent works in bursts, and optimizing the code of one takes as long as running it.
-      optimizeAfter(1_500_000, 30_000),
-      // The young generation is too small to share: waiting for other threads takes longer.
-      "--no-parallel-scavenge",
-    ],
+    agentStart: inBursts,
     /** Without compaction the heap fragments with each move. */
     agentIdle: ["--compact-on-every-full-gc"],
     /** Compaction stops the process for tens of milliseconds, which a takeover cannot spare. */
@@ -76,7 +78,6 @@ export function v8Settings(version: string) {
     heartbeatShortTimeout: ["--max-optimized-bytecode-size=0"],
     heartbeatBusy: ["--no-opt"],
     heartbeatIdle: ["--opt"],
-    /** Collects garbage early, so that files and their lists do not pile up in memory. */
-    deployStart: ["--optimize-for-size"],
+    deployStart: inBursts,
   } as const;
 }
