@@ -80,11 +80,18 @@ export {
   fitsPattern,
   isLiteralWord,
   isWithin,
+  listHolding,
   listParents,
   listPathsIn,
 } from "./path-patterns.ts";
 export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";
-export { isSameJson, rememberByText, rememberFor, rememberRecent } from "./remember.ts";
+export {
+  isSameJson,
+  recallWeakly,
+  rememberByText,
+  rememberFor,
+  rememberRecent,
+} from "./remember.ts";
 export {
   findWay,
   type HostRouting,

@@ -1,6 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { listPathsIn } from "./path-patterns.ts";
+import { isWithin, listHolding, listPathsIn } from "./path-patterns.ts";
+
+test("the folders that have a path are found by whole names, outermost first", () => {
+  const folders = ["/a/b/c", "/a/b", "/a/bc", "/a", "/d"];
+  for (const path of ["/", "/a", "/ab", "/a/b", "/a/bcd", "/a/b/c/d", "/e/a"]) {
+    const expected = folders.filter((one) => isWithin(path, one)).sort();
+    assert.deepEqual(listHolding(folders, path), expected);
+  }
+});
 
 for (const [words, ...paths] of [
   ["Syntax error on line 3 of /etc/httpd/a.conf: no such command", "/etc/httpd/a.conf"],

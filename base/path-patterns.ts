@@ -68,6 +68,20 @@ export function findInnermost<Value>(
   return undefined;
 }
 
+const setsOfFolders = new WeakMap<readonly string[], ReadonlySet<string>>();
+
+/** Those folders that have the path, outermost first. The time does not grow with the list. */
+export function listHolding(folders: readonly string[], path: string): readonly string[] {
+  const all = setsOfFolders.get(folders) ?? new Set(folders);
+  setsOfFolders.set(folders, all);
+  const found: string[] = [];
+  for (let end = path.indexOf("/"); end >= 0 && all.size > 0; end = path.indexOf("/", end + 1)) {
+    const folder = path.slice(0, end);
+    if (all.has(folder)) found.push(folder);
+  }
+  return all.has(path) ? [...found, path] : found;
+}
+
 /** A path in quotes, or one that begins a word and ends at a space or at punctuation. */
 const NAMED_PATH = /"(\/[^"]*)"|'(\/[^']*)'|(?<![^\s=([])(\/[^\s"'():;,[\]]+)/g;
 

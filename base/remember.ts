@@ -74,3 +74,13 @@ export function isSameJson(one: unknown, other: unknown): boolean {
 function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {
   return isObject(value) && Object.getPrototypeOf(value) === Object.prototype;
 }
+
+/** Gives the last result of `read` until the garbage collector takes it. `first` is one of them. */
+export function recallWeakly<Value extends object>(read: () => Value, first: Value): () => Value {
+  let last = new WeakRef(first);
+  return () => {
+    const value = last.deref() ?? read();
+    last = new WeakRef(value);
+    return value;
+  };
+}

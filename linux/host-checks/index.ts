@@ -53,6 +53,7 @@ export {
   isLoopback,
   isReachedHere,
   NONLOCAL_BIND_SYSCTLS,
+  openAddressTest,
   plainAddress,
   readInterfaces,
   readSysctl,

@@ -72,10 +72,20 @@ export function isLoopback(host: string): boolean {
 
 /** True when the address is on this host now. All of 127.0.0.0/8 is on every host. */
 export function isAddressHere(ip: string): boolean {
-  const wanted = plainAddress(ip);
-  if (wanted === "0.0.0.0" || wanted === "::" || /^127\./.test(wanted)) return true;
-  const all = Object.values(readInterfaces()).flatMap((nic) => nic ?? []);
-  return all.some(({ address }) => plainAddress(address) === wanted);
+  return openAddressTest()(ip);
+}
+
+/** The same for many addresses. It asks the kernel at most once. */
+export function openAddressTest(): (ip: string) => boolean {
+  let own: readonly string[] | undefined;
+  return (ip) => {
+    const wanted = plainAddress(ip);
+    if (wanted === "0.0.0.0" || wanted === "::" || /^127\./.test(wanted)) return true;
+    own ??= Object.values(readInterfaces())
+      .flatMap((nic) => nic ?? [])
+      .map(({ address }) => plainAddress(address));
+    return own.includes(wanted);
+  };
 }
 
 /**

@@ -54,7 +54,7 @@ export function readLink(path: string): string | null {
 /** Null for a path that leads nowhere, whatever the reason, such as a file in place of a folder. */
 export function statOf(path: string): Stats | null {
   try {
-    return statSync(path);
+    return statSync(path, { throwIfNoEntry: false }) ?? null;
   } catch {
     return null;
   }

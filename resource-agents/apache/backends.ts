@@ -24,6 +24,7 @@ import { findPlaces, type ManagerPlace, planSetup } from "./balancer-places.ts";
 import { listMembers, type Member } from "./balancers.ts";
 import {
   findBarrier,
+  listBarriers,
   listRoutes,
   type MemberSettings,
   openMemberSettings,
@@ -346,6 +347,7 @@ async function readLoad(
     (one) => !inherits || hostOf(one.line) === "" || !ofMain.has(one.balancer),
   );
   const settingsOfMember = openMemberSettings(lines);
+  const barriers = listBarriers(lines);
   const placesOf = await findPlaces(lines, config.facts.listens);
   const scopes = [...groupBy(used, ({ line }) => hostOf(line))].map(([id, own]): Scope => {
     const places = placesOf(id);
@@ -354,7 +356,7 @@ async function readLoad(
         const { line: _, ...one } = member;
         return { ...one, ...settingsOfMember(member) };
       }),
-      barrier: findBarrier(lines, id),
+      barrier: findBarrier(barriers, id),
       requests: new Map(),
       ...{ places, page: null, isRefused: false, askedAtMs: Number.NEGATIVE_INFINITY },
       problem: places.length === 0 ? "it has no balancer-manager that this host can reach" : "",

@@ -206,10 +206,10 @@ class DirectiveReader {
   /** Indexes of the files that this one includes itself. */
   #childrenOf(index: number): number[] {
     const depth = this.#files[index]?.depth ?? 0;
-    const after = this.#files.slice(index + 1);
-    const end = after.findIndex((file) => file.depth <= depth);
-    const below = end < 0 ? after : after.slice(0, end);
-    return below.flatMap((file, at) => (file.depth === depth + 1 ? [index + 1 + at] : []));
+    const children: number[] = [];
+    for (let at = index + 1; (this.#files[at]?.depth ?? depth) > depth; at++)
+      if (this.#files[at]?.depth === depth + 1) children.push(at);
+    return children;
   }
 
   #readLine(text: string, where: Where, depth: number): void {

@@ -68,15 +68,18 @@ export function openMemberSettings(lines: readonly Directive[]) {
   };
 }
 
-/** The setting that may keep this host from the manager of a virtual host; null: none is known. */
-export function findBarrier(lines: readonly Directive[], id: string): string | null {
-  const found = lines.find(
-    (line) =>
-      [id, ""].includes(hostOf(line)) &&
-      /^(?:sslverifyclient require|remoteipproxyprotocol on|secruleengine on|redirect.*)$/i.test(
-        `${line.name} ${line.args[0]}`,
-      ),
+/** The lines that may keep this host from the manager of their virtual host. */
+export function listBarriers(lines: readonly Directive[]): readonly Directive[] {
+  return lines.filter((line) =>
+    /^(?:sslverifyclient require|remoteipproxyprotocol on|secruleengine on|redirect.*)$/i.test(
+      `${line.name} ${line.args[0]}`,
+    ),
   );
+}
+
+/** The first of them that applies to a virtual host; null: none does. */
+export function findBarrier(barriers: readonly Directive[], id: string): string | null {
+  const found = barriers.find((line) => [id, ""].includes(hostOf(line)));
   if (found === undefined) return null;
   const [shown = "Redirect"] = ["SSLVerifyClient", "RemoteIPProxyProtocol", "SecRuleEngine"].filter(
     (name) => name.toLowerCase() === found.name,

@@ -1,4 +1,5 @@
 import { dirname, isAbsolute } from "node:path";
+import { recallWeakly } from "../../base/index.ts";
 import { type CommandResult, isDone } from "../../linux/command-result.ts";
 import {
   areUnchanged,
@@ -33,7 +34,7 @@ export interface RunConfig extends RunDump {
   /** In the order of reading. */
   readonly files: readonly string[];
   readonly facts: ConfigFacts;
-  /** Reads its lines again: they are too many to keep. */
+  /** Reads its lines again, unless they are still in memory: they are too many to keep. */
   readonly readLines: () => readonly Directive[];
 }
 
@@ -130,7 +131,7 @@ export async function readRunConfig(
   const serverRoot = dump.serverRoot ?? dirname(settings.configFile);
   const facts = findConfigFacts(directives, serverRoot, dump.modules);
   const files = included.map(({ path }) => path);
-  const config = { ...dump, files, facts, readLines };
+  const config = { ...dump, files, facts, readLines: recallWeakly(readLines, directives) };
   const keyFiles = facts.certificatePairs.flatMap((pair) => [
     pair.certificateFile,
     pair.keyFile ?? pair.certificateFile,

@@ -6,7 +6,7 @@ import type { LoadedServer } from "../../linux/loaded-server.ts";
 import { findTargets, parseBackend } from "../../linux/web-checks/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
 import { readBuild } from "./build.ts";
-import { type Directive, listPassedValues, readNginxTree } from "./read-config.ts";
+import { type Directive, listPassedValues, readNginxConfig } from "./read-config.ts";
 import { readNginxSettings } from "./settings.ts";
 
 /** By resource: the upstreams of the files that the running server has loaded. */
@@ -22,7 +22,7 @@ export async function listUpstreams(
   const read = readNginxSettings(context);
   if (read.kind === "refused") return null;
   const build = await readBuild(context, read.settings.binary);
-  const { directives, files } = readNginxTree(read.settings, build);
+  const { directives, files } = readNginxConfig(read.settings, build).readTree();
   const listed = summarizeUpstreams(directives);
   if (loaded === null) return listed;
   if (files.some((path) => isTouched(loaded, path))) {

@@ -12,7 +12,7 @@ import { listUpstreams } from "./backends.ts";
 import { readBuild } from "./build.ts";
 import { checkNginxReadiness, findNginxNeeds, listNginxCompared } from "./check-readiness.ts";
 import { checkDeeper, explainServing, findNginxDeep } from "./check-server.ts";
-import { type NginxConfig, readNginxConfig, readNginxTree, udpListens } from "./read-config.ts";
+import { type NginxConfig, readNginxConfig, udpListens } from "./read-config.ts";
 import { NGINX_RUNTIME } from "./runtime.ts";
 import {
   describeKnownNginx,
@@ -113,7 +113,7 @@ const needsOf = new WeakMap<NginxConfig, ServerNeeds>();
 async function readNeeds(context: ResourceAgentContext, settings: NginxSettings) {
   const build = await readBuild(context, settings.binary);
   const config = readNginxConfig(settings, build);
-  const needs = needsOf.get(config) ?? findNginxNeeds(readNginxTree(settings, build));
+  const needs = needsOf.get(config) ?? findNginxNeeds(config.readTree());
   needsOf.set(config, needs);
   return needs;
 }

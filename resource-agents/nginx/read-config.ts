@@ -10,7 +10,7 @@ import type {
   ServedSource,
   ServedUdpListener,
 } from "../../base/index.ts";
-import { groupBy } from "../../base/index.ts";
+import { groupBy, recallWeakly } from "../../base/index.ts";
 import {
   areUnchanged,
   type CertificatePair,
@@ -104,6 +104,8 @@ export interface NginxConfig extends GatheredGroups {
   readonly ticketKeys: readonly string[];
   readonly modules: readonly string[];
   readonly sources: readonly ServedSource[];
+  /** Reads its directives again, unless they are still in memory: they are too many to keep. */
+  readonly readTree: () => ReturnType<typeof readNginxTree>;
 }
 
 interface Reader {
@@ -125,8 +127,10 @@ export function readNginxConfig(settings: NginxSettings, build: NginxBuild): Ngi
   const key = JSON.stringify([settings.configFile, settings.options, build.prefix, build.pidFile]);
   const known = cached.get(key);
   if (known !== undefined && areUnchanged(known.stamps)) return known.config;
-  const { directives, ...reader } = readNginxTree(settings, build);
-  const config = summarize(directives, reader, build);
+  const tree = readNginxTree(settings, build);
+  const { directives, ...reader } = tree;
+  const readTree = recallWeakly(() => readNginxTree(settings, build), tree);
+  const config = { ...summarize(directives, reader, build), readTree };
   if (cached.size >= CACHED_MAX) cached.clear();
   if (canOpenFiles()) cached.set(key, { stamps: reader.stamps, config });
   return config;
@@ -222,7 +226,7 @@ function summarize(
   directives: readonly Directive[],
   reader: Reader,
   build: NginxBuild,
-): NginxConfig {
+): Omit<NginxConfig, "readTree"> {
   const main = (name: string): string | null =>
     directives.find((each) => each.name === name)?.args[0] ?? null;
   const ofPrefix = (path: string): string => resolve(reader.prefix, path);
@@ -502,8 +506,15 @@ function isLocalGateway(pass: Directive, backends: Block): boolean {
   return /^(?:fastcgi|uwsgi|scgi)_pass$/.test(pass.name) && targets.every(isLocal);
 }
 
+/** Each site looks its settings up in the block that has all sites. */
+const indexes = new WeakMap<Block, ReadonlyMap<string, Block>>();
+const INDEXED_MIN = 50;
+
 function named(block: Block, wanted: string): Block {
-  return block.filter(({ name }) => name === wanted);
+  if (block.length < INDEXED_MIN) return block.filter(({ name }) => name === wanted);
+  const byName = indexes.get(block) ?? groupBy(block, ({ name }) => name);
+  indexes.set(block, byName);
+  return byName.get(wanted) ?? [];
 }
 
 function blocksNamed(block: Block, wanted: string): readonly Block[] {
@@ -551,12 +562,13 @@ function listBackends(context: {
     const isUdp = named(server, "listen").every(({ args }) => args.includes("udp"));
     return passesOf(server).map((pass) => ({ target: targetOf(pass, upstreams), isUdp }));
   });
-  const speaksOf = (users: typeof targets): Pick<FoundBackend, "speaks"> => {
+  const speaksOf = (users: Readonly<typeof targets>): Pick<FoundBackend, "speaks"> => {
     if (isHttp) return {};
     return { speaks: users.length > 0 && users.every(({ isUdp }) => isUdp) ? "udp" : "tcp" };
   };
+  const byTarget = groupBy(targets, ({ target }) => target);
   const ofUpstreams = named(outer, "upstream").flatMap(({ args: [group = ""], block }) => {
-    const speaks = speaksOf(targets.filter(({ target }) => target === group));
+    const speaks = speaksOf(byTarget.get(group) ?? []);
     return named(block ?? [], "server").flatMap(({ args }) => {
       const backend = args.includes("down") ? null : parseBackend(args[0] ?? "", 80);
       const hasOwnResolver = args.includes("resolve");

@@ -12,7 +12,7 @@ import {
 } from "../server-process/site-path.ts";
 import { readBuild } from "./build.ts";
 import { openFixedVariables } from "./fixed-variables.ts";
-import { type Directive, type NginxConfig, readNginxConfig, readNginxTree } from "./read-config.ts";
+import { type Directive, type NginxConfig, readNginxConfig } from "./read-config.ts";
 import type { NginxSettings } from "./settings.ts";
 
 const WRITTEN = /^(?:access_log|error_log|\w+_(?:cache|temp)_path)$/;
@@ -40,7 +40,7 @@ export async function listNginxPaths(
 ): Promise<readonly SitePath[]> {
   const build = await readBuild(context, settings.binary);
   const config = readNginxConfig(settings, build);
-  const named = namedBy.get(config) ?? findNginxPaths(readNginxTree(settings, build));
+  const named = namedBy.get(config) ?? findNginxPaths(config.readTree());
   namedBy.set(config, named);
   return [...listLoadedPaths(config, settings), ...named];
 }

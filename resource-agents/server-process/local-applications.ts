@@ -4,8 +4,8 @@
  */
 import type { ServedGroup, ServedParts } from "../../base/index.ts";
 import {
-  isAddressHere,
   isLoopback,
+  openAddressTest,
   resolveHosts,
   showHostPort,
 } from "../../linux/host-checks/index.ts";
@@ -36,9 +36,10 @@ export async function locateBackends(
 export function listApplications(served: ServedParts, addressesOf: AddressesOf): string[] {
   const { applications = [], listeners } = served;
   const groups = listAllGroups(served);
+  const isHere = openAddressTest();
   const backends = groups
     .flatMap(({ members }) => members)
-    .filter(({ host }) => isLoopback(host) || addressesOf(host).some(isAddressHere))
+    .filter(({ host }) => isLoopback(host) || addressesOf(host).some(isHere))
     .map(({ host, port }) => showHostPort(host, port));
   // An ACME client listens only while it renews.
   const ofAcme = listeners.flatMap(({ pages }) =>

@@ -66,7 +66,6 @@ export function testUnlessJustPassed<Refusal>(
   paths: readonly SitePath[],
   test: () => Promise<Refusal | null>,
 ): Promise<Refusal | null> {
-  if (!isCostlyToTest(paths)) return test();
   const keptMs = isRepeat ? JUST_PASSED_MS : 0;
   return testOrRecall({ key: `action ${resource}`, parameters, keptMs }, paths, test);
 }
