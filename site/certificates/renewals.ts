@@ -11,9 +11,9 @@ import { byPath, type FileEntry, sortEntries } from "../../agent/core/deployment
 import type { CertificateChoice, DatedCertificate } from "../../base/index.ts";
 import { listParents } from "../../base/index.ts";
 import { parseCertificates } from "../../linux/host-checks/index.ts";
+import { scanForPutting } from "../files/put-files.ts";
 import { type Files, readText } from "../files/read-changes.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
-import { scanFiles } from "../files/scan-files.ts";
 import { ACME_STATE } from "../inventory/index.ts";
 import { chooseCertificate } from "../plan/certificate-exchange.ts";
 import { diffContent } from "../plan/content-changes.ts";
@@ -97,10 +97,9 @@ export function withRenewals(
   store: RevisionStore,
   scope: FileScope,
   wanted: readonly FileEntry[],
-  judged: readonly FileEntry[] = [],
+  given: Partial<Record<"judged" | "present", readonly FileEntry[]>> = {},
 ) {
-  const singles = wanted.flatMap(({ path, isSingle }) => (isSingle ? path : []));
-  const present = scanFiles(scope, singles).files;
+  const { judged = [], present = scanForPutting({ scope, files: wanted, gone: [] }) } = given;
   const keyOf = ({ path, content }: FileEntry): string => `${path}\0${content}`;
   const known = new Set(judged.map(keyOf));
   const fresh = byPath(present.filter((one) => !known.has(keyOf(one))));

@@ -40,6 +40,7 @@ import { diffConfigurations, toViewChanges } from "../access/changed-view.ts";
 import { isAmong } from "../access/find-opened.ts";
 import { refuseOpening } from "../access/refuse-opening.ts";
 import { readCommonState, recordCommonState, toStored } from "../drift/baseline.ts";
+import { openKnownDigests } from "../drift/known-digests.ts";
 import { type HostHistory, readMarks } from "../drift/reverted-host.ts";
 import {
   checkContent,
@@ -314,7 +315,11 @@ const ANSWERS: {
   },
   content: async (host, { resource, layout, paths, withData }) => {
     const excluded = listExcluded(await (await serverOf(host, resource)).readSource());
-    const found = scanContent(layout, { excluded, closed: host.closed });
+    const found = scanContent(
+      layout,
+      { excluded, closed: host.closed },
+      openKnownDigests(host.stateFolder, resource),
+    );
     const pack = (bytes: Buffer): string => host.store.addBytes(bytes);
     const data = withData ? readContent(layout, found.data, pack, found.databases) : found.data;
     const scan = host.store.write({ ...found, data });
@@ -425,8 +430,13 @@ export function readPlan(store: RevisionStore, digest: string): Plan {
 }
 
 /** Lists the files of this host and stores them. Gives the digest of the list. */
-export function storeFiles(host: Pick<Host, "store">, scope: FileScope, names: readonly string[]) {
-  const { files, outside } = scanFiles(scope, names, true);
+export function storeFiles(
+  host: Pick<Host, "store" | "stateFolder">,
+  resource: string,
+  { scope, names }: Pick<Survey, "scope" | "names">,
+) {
+  const digest = openKnownDigests(host.stateFolder, resource);
+  const { files, outside } = scanFiles(scope, names, { isLimited: true, digest });
   for (const { kind, path, content } of files) {
     if (kind === "file") host.store.addFile(path, content);
   }
@@ -556,7 +566,7 @@ export async function readSurvey(
   const names = [...new Set(read)]
     .filter((name) => !found.get(name)?.isFile() && !isOfRelease(name))
     .sort();
-  const { files, outside } = storeFiles(host, scope, names);
+  const { files, outside } = storeFiles(host, asked.resource, { scope, names });
   const digests = [...outside.values()]
     .filter((path) => fs.statSync(path).isFile() && !isExcluded(scope, path))
     .filter((path) => !host.closed.some((folder) => isWithin(path, folder)))

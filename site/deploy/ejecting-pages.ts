@@ -12,7 +12,13 @@ import {
   type ProbedPage,
 } from "../../agent/core/deployment/index.ts";
 import { isSafeToProbe } from "../../agent/core/service-watch/index.ts";
-import { groupBy, makeLogScanner, type ServedPage, type ServedParts } from "../../base/index.ts";
+import {
+  groupBy,
+  hasLogField,
+  makeLogScanner,
+  type ServedPage,
+  type ServedParts,
+} from "../../base/index.ts";
 import { statOf } from "../../linux/host-checks/index.ts";
 import { withOpen } from "../files/real-paths.ts";
 
@@ -98,17 +104,20 @@ export function looksEjected(answer: PageAnswer | undefined): boolean {
 /** Site and path of the ejecting pages whose last request in this host's access logs succeeded. */
 export function listUsedPages({ listeners, logs = [] }: ServedParts): readonly string[] {
   const all = listeners.flatMap(({ pages }) => pages);
-  const wanted = logs.filter(({ file }) => all.some((one) => one.canEject && one.log === file));
+  const ofEjecting = new Set(all.flatMap(({ canEject, log }) => (canEject ? (log ?? []) : [])));
+  const wanted = logs.filter(({ file }) => ofEjecting.has(file));
   return wanted.slice(0, LOGS_MAX).flatMap(({ file, format }) => {
+    const logged = all.filter(({ log }) => log === file);
+    // A line without a site proves nothing if several sites share the log.
+    const sites = new Set(logged.map(({ site }) => site));
+    const isOneSite = sites.size === 1;
+    if (!isOneSite && !sites.has("") && !hasLogField(format, "site")) return [];
     const scan = makeLogScanner(format);
     const statuses = new Map<string, number>();
     for (const line of readTail(file).split("\n")) {
       const { site = "", path, status } = scan(line) ?? {};
       if (path !== undefined) statuses.set(site + path, Number(status));
     }
-    const logged = all.filter(({ log }) => log === file);
-    // A line without a site proves nothing if several sites share the log.
-    const isOneSite = new Set(logged.map(({ site }) => site)).size === 1;
     return logged.flatMap(({ site, path }) => {
       const status = statuses.get(site + path) ?? (isOneSite ? statuses.get(path) : undefined);
       // A redirect may be the balancer's own, from HTTP to HTTPS.

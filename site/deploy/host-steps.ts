@@ -19,8 +19,15 @@ import { setAwaitsFiles } from "../../resource-agents/external/unit-server/await
 import { listRestorable } from "../../resource-agents/reload-losses.ts";
 import { withRenewals } from "../certificates/renewals.ts";
 import { listLoneCertificates } from "../certificates/review-deployment.ts";
+import { openKnownDigests } from "../drift/known-digests.ts";
 import { checkNumbers } from "../files/check-readers.ts";
-import { checkFiles, checkPutting, checkSpace, putFiles } from "../files/put-files.ts";
+import {
+  checkFiles,
+  checkPutting,
+  checkSpace,
+  putFiles,
+  scanForPutting,
+} from "../files/put-files.ts";
 import { Stopped, toStop, unlessFull } from "../files/stopped.ts";
 import { isGenerated } from "../plan/by-products.ts";
 import { openDataFinder } from "../plan/written-files.ts";
@@ -70,7 +77,7 @@ export async function prepare(context: StepContext): Promise<void> {
   const list = store.readList(plan.resource);
   const isLatest = list.revisions.every(({ number }) => number < plan.revision.number);
   if (!isLatest || !isDeepStrictEqual(scope, own.scope)) throw new Stopped("changed");
-  if (storeFiles(host, scope, own.names).files !== own.files) throw new Stopped("changed");
+  if (storeFiles(host, plan.resource, own).files !== own.files) throw new Stopped("changed");
   for (const digest of [plan.revision.files, own.fallback, plan.inForce]) {
     await fetchRevision(host, digest);
   }
@@ -264,9 +271,17 @@ function replaceFiles(
   const judged = [before, plan.revision.files].flatMap((one) =>
     store.readFiles(store.has(one) ? one : ""),
   );
+  const wanted = store.readFiles(digest);
+  const present = scanForPutting(
+    { scope, files: wanted, gone },
+    openKnownDigests(host.stateFolder, plan.resource),
+  );
+  const files = withRenewals(store, scope, wanted, { judged, present });
   const putting = {
     scope,
-    files: withRenewals(store, scope, store.readFiles(digest), judged),
+    files,
+    // A renewal may have files of its own.
+    ...(isDeepStrictEqual(files, wanted) && { present }),
     gone,
     known,
     mayExpose: isUndo || plan.wish.isForced,

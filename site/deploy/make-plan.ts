@@ -1,6 +1,7 @@
 /** Surveys both hosts, has `planSite` decide, and adds the steps. It changes only the store. */
 
 import { randomUUID } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import {
   byPath,
   type DeployedServer,
@@ -227,7 +228,7 @@ async function chooseMethod(
     (isUnit && lists.some(({ inForce }) => inForce === 0)) ||
     stale.some(({ unread }) => unread.needsRestart) ||
     code.some(({ path }) => server.isReadAtStart?.(path)) ||
-    hosts.some((one) => isRestartDue(store, restartFacts(server, one), one.fallback, files));
+    listOrigins(server, hosts).some(({ facts, from }) => isRestartDue(store, facts, from, files));
   if (!isUnit) return { needsRestart };
   return needsRestart
     ? { needsRestart, isInPlace: cluster.hasData || restartsInPlace(await server.readSource()) }
@@ -496,6 +497,12 @@ function refuseConflicts({ site: { conflicts }, restored, folder, pair }: Found)
     detail,
     isBehind: !pair.there.isCurrent,
   });
+}
+
+/** The files from which each host changes. Usually they are the same, and are judged once. */
+function listOrigins(server: ServerFiles, hosts: Plan["hosts"]) {
+  const all = hosts.map((one) => ({ facts: restartFacts(server, one), from: one.fallback }));
+  return isDeepStrictEqual(all[0], all[1]) ? all.slice(1) : all;
 }
 
 function restartFacts({ needsRestart, isReadAtStart }: ServerFiles, { needs }: Survey) {

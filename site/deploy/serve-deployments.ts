@@ -85,6 +85,8 @@ class DeploymentDriver {
   /** The client of the deployment that this host leads, if it is still there. */
   #led: { readonly client: Client; readonly leader: Leader } | null = null;
   #written = "";
+  /** Each step needs the plan, which is long for many sites. */
+  #lastPlan: { readonly digest: string; readonly plan: Plan } | undefined;
   /** Why the step under way has to be repeated, on either host. */
   #obstacle: DeployStop | null = null;
   /** Clients and calls that are being served. */
@@ -301,7 +303,7 @@ class DeploymentDriver {
     if (work === "prepare") await fetchObjects(host, [deployment.plan]);
     // A follower may be interrupted before it has the plan, and so before it has changed anything.
     if (!host.store.has(deployment.plan)) return undefined;
-    const plan = readPlan(host.store, deployment.plan);
+    const plan = this.#readPlan(deployment);
     const note: StepContext["note"] = (code, value = "", at = host.node) =>
       this.#tellOperator(deployment, { kind: "note", note: { code, node: at, value: `${value}` } });
     const context: StepContext = { host, plan, deployment, note };
@@ -315,6 +317,12 @@ class DeploymentDriver {
     return undefined;
   }
 
+  #readPlan({ plan: digest }: Deployment): Plan {
+    if (this.#lastPlan?.digest !== digest)
+      this.#lastPlan = { digest, plan: readPlan(this.#host.store, digest) };
+    return this.#lastPlan.plan;
+  }
+
   async #close(deployment: Deployment): Promise<void> {
     const { store, node } = this.#host;
     const led = this.#led;
@@ -324,7 +332,7 @@ class DeploymentDriver {
     this.#host.link.tell({ kind: "filesWhole" });
     if (deployment.leader !== node) return;
     const { stop } = deployment;
-    const plan = readPlan(store, deployment.plan);
+    const plan = this.#readPlan(deployment);
     const hasBegun = hasReached(deployment, "leave", plan.first);
     if (hasBegun) this.#log("deploymentEnded", plan, stop);
     await led?.leader.release();

@@ -27,7 +27,7 @@ export function withSharedEdits(revision: readonly FileEntry[], facts: EditFacts
   const paths = source.paths ?? [];
   const read = pathsOf(paths, ...LOADED_ROLES, "data").filter(openConfigurationTest(source));
   const singles = revision.flatMap(({ path, isSingle }) => (isSingle ? path : []));
-  const present = byPath(scanFiles(scope, [...singles, ...read], true).files);
+  const present = byPath(scanFiles(scope, [...singles, ...read], { isLimited: true }).files);
   const [locate, forRequests] = [locateIn(scope), new Set(pathsOf(paths, "data"))];
   const isShared = (path: string): boolean => {
     const [own, both] = [present.get(path), common.get(locate(path))];

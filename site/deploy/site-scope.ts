@@ -1,7 +1,13 @@
 /** Turns the inventory of this host into the places that a deployment reads and writes. */
 
 import type { FileScope } from "../../agent/core/deployment/index.ts";
-import { fitsPattern, isWithin, listParents, NOT_OF_A_SERVER } from "../../base/index.ts";
+import {
+  fitsPattern,
+  isWithin,
+  listHolding,
+  listParents,
+  NOT_OF_A_SERVER,
+} from "../../base/index.ts";
 import { withMixedTrees } from "../../migrations/index.ts";
 import { pathsOf, withRole } from "../../resource-agents/server-process/site-path.ts";
 import { isBeside, lstatOf, openResolver } from "../files/real-paths.ts";
@@ -49,11 +55,11 @@ export function readScope(source: SiteSource, layout?: ContentLayout): FileScope
       ({ notCopied, isNamed }) => notCopied === "writable" || (notCopied === "shared" && !isNamed),
     )
     .flatMap((item) => [...listDataPaths(item), item.path, ...item.names])
-    .filter((path) => trees.some((tree) => isWithin(path, tree)))
-    .filter((path) => !content.some((top) => isWithin(path, top)));
+    .filter((path) => listHolding(trees, path).length > 0)
+    .filter((path) => listHolding(content, path).length === 0);
   const whole = { ...scope, trees, data: [...new Set(data)].sort() };
   if (layout === undefined) return whole;
-  const open = scope.trees.filter((tree) => !trees.includes(tree) && !isInRelease(layout, tree));
+  const open = scope.trees.filter((tree) => ofContent.has(tree) && !isInRelease(layout, tree));
   const [itemOf, follow] = [openItemFinder(items), openResolver()];
   return withMixedTrees({ ...whole, shared: [...scope.shared, ...open], content }, (tree) => {
     const item = itemOf(follow(tree).real);
@@ -63,7 +69,7 @@ export function readScope(source: SiteSource, layout?: ContentLayout): FileScope
 
 /** True for a path that leads into another folder with each release. */
 export function isInRelease({ switches }: Pick<ContentLayout, "switches">, path: string): boolean {
-  return switches.some((link) => isWithin(path, link));
+  return listHolding(switches, path).length > 0;
 }
 
 /** Describes the content of this host. */
@@ -86,6 +92,7 @@ export function describeContent(source: SiteSource, hints: ContentHints): HostCo
   const switches = [...new Set([...links.map(([link]) => link), ...ofCode])].filter((link) =>
     isBeside(link, follow(link).real),
   );
+  const former = new Set(hints.former);
   const included = inventory.scope.trees.map((path): IncludedPlace => {
     const { real, links } = follow(path);
     const item = itemOf(real);
@@ -93,7 +100,7 @@ export function describeContent(source: SiteSource, hints: ContentHints): HostCo
       follow(one).real === one && (itemOf(one)?.kind === "shared" || !!lstatOf(one)?.isDirectory());
     const folder = [...listParents(path), path].findLast(isFolder) ?? "";
     if (own.includes(path)) return { path, real, links, folder, isContent: false };
-    const isKnown = hints.former.includes(path) || isInRelease({ switches }, path);
+    const isKnown = former.has(path) || isInRelease({ switches }, path);
     // A server that refuses its configuration does not say which single files it reads.
     const mayBeRead = source.paths === null && item?.form === "file";
     const isOutside = isKnown || isServed(item) || (item?.isOutside === true && !mayBeRead);

@@ -22,6 +22,7 @@ import { markManifest, writePeerMark } from "./reverted-host.ts";
 import { hasKnownData } from "./sample-stores.ts";
 import { type ScanInput, scanSite } from "./scan-site.ts";
 import {
+  DIGESTS_FILE,
   MANIFESTS,
   RECORDS,
   readStored,
@@ -99,7 +100,7 @@ export function runJob(job: SiteJob, nowWallMs: number): ScanResult | SiteReport
 /** Writes this host's manifest. */
 function runScan(job: ScanJob): ScanResult {
   const folder = siteFolder(job.stateFolder, job.resource);
-  const [idFile, cacheFile] = [join(folder, "host-id"), join(folder, "digests")];
+  const [idFile, cacheFile] = [join(folder, "host-id"), join(folder, DIGESTS_FILE)];
   if (readText(idFile) === "") replaceFile(idFile, randomUUID());
   const source = { ...job.source, contentRoots: listAdoptedRoots(job.stateFolder, job.resource) };
   const { manifest, cache, watched } = scanSite(

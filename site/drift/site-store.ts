@@ -9,6 +9,8 @@ import { type Opener, unlessDamaged } from "../../migrations/index.ts";
 
 /** The folder in the state folder that has one folder for each server. */
 const SITES_FOLDER = "site";
+/** The `DigestCache` of the last scan. */
+export const DIGESTS_FILE = "digests";
 /** The manifests of both hosts. */
 export const MANIFESTS = { here: "manifest", there: "peer-manifest" } as const;
 /** The common state that a reverted host passes to its peer: on that host, and on the peer. */

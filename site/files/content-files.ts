@@ -17,8 +17,16 @@ import type { ContentChange } from "../plan/content-changes.ts";
 import { type ContentLayout, type ContentScan, isUnnameable } from "../plan/content-layout.ts";
 import { isSameEntry } from "../plan/three-way.ts";
 import { isDatabase, readAtRest } from "./databases.ts";
-import { describeParents, describeWay, withAcls } from "./parent-folders.ts";
-import { digestFile, kindOf, readHeld, readLabels, withPlainFile } from "./read-entry.ts";
+import { AccessReader } from "./parent-folders.ts";
+import {
+  type Digester,
+  digestAnew,
+  digestFile,
+  kindOf,
+  readHeld,
+  readLabels,
+  withPlainFile,
+} from "./read-entry.ts";
 import {
   inFolder,
   inFolders,
@@ -53,6 +61,7 @@ type Places = Pick<ContentLayout, "tops" | "followed">;
 export function scanContent(
   layout: ContentLayout,
   limits: { readonly excluded: readonly string[]; readonly closed: readonly string[] },
+  digest = digestAnew,
 ): ContentScan {
   const locate = locateContent(layout);
   const left = new Map(layout.left.map(({ path, why }) => [path, why]));
@@ -112,7 +121,7 @@ export function scanContent(
     unlessChanged(() => isDatabase(locate(path), lstatOf(locate(path)))),
   );
   return {
-    files: readEntries(layout, files),
+    files: readEntries(layout, files, digest),
     data: readEntries(layout, data),
     ...(databases.length > 0 && { databases }),
     unlisted,
@@ -266,16 +275,21 @@ export function locateContent({ tops, followed }: Places): (path: string) => str
   );
 }
 
-function readEntries(layout: Places, paths: readonly string[]): readonly FileEntry[] {
+function readEntries(
+  layout: Places,
+  paths: readonly string[],
+  digest: Digester = digestAnew,
+): readonly FileEntry[] {
   const [locate, nameOf, tops] = [locateContent(layout), openOwnerNames(), new Set(layout.tops)];
+  const access = new AccessReader(nameOf);
   const read = (held: string, path: string): FileEntry | null => {
-    const entry = readHeld(held, nameOf);
+    const entry = readHeld(held, nameOf, () => digest(held, locate(path)));
     if (entry === null) return null;
     if (!tops.has(path)) return { path, ...entry };
-    const describe = entry.kind === "link" ? describeParents : describeWay;
-    return { path, ...entry, parents: describe(path, nameOf) };
+    const parents = entry.kind === "link" ? access.describeParents(path) : access.describeWay(path);
+    return { path, ...entry, parents };
   };
-  const entries = withAcls(
+  const entries = access.withAcls(
     inFolders(paths, locate, read).filter((one) => one !== null),
     locate,
   );

@@ -16,68 +16,87 @@ import { guessParentMode } from "../../migrations/index.ts";
 import { isOpenToAll } from "../plan/new-readers.ts";
 import { readAcls } from "./read-acls.ts";
 import { readText } from "./read-changes.ts";
-import { realOf } from "./real-paths.ts";
+import { openResolver } from "./real-paths.ts";
 
 const OTHERS_SEARCH = 0o001;
 
-/** The access to an outermost entry. Links on its path become plain folders and files in a copy. */
-export function describeTop(
-  top: string,
-  nameOf: (stat: fs.Stats) => string,
-): Pick<FileEntry, "mode" | "parents"> {
-  const parents = describeParents(top, nameOf);
-  const gate = findGate(top)?.stat;
-  const isForRoot = gate?.uid === 0 && (gate.gid === 0 || (gate.mode & 0o010) === 0);
-  const mode = fs.statSync(top).mode & (isForRoot ? 0o700 : MODE_BITS);
-  return dirname(top) === "/etc" ? { mode } : { mode, parents };
-}
+type Gate = { readonly path: string; readonly stat: fs.Stats };
 
-/** The access to the folders above a path, from the top. */
-export function describeParents(top: string, nameOf: (stat: fs.Stats) => string) {
-  return listParents(top).map((path) => {
-    const stat = findGate(path)?.stat ?? fs.statSync(path);
-    return { path, mode: stat.mode & MODE_BITS, owner: nameOf(stat) };
-  });
-}
+/** Describes the access to the entries of one scan. It looks at each folder above them once. */
+export class AccessReader {
+  readonly #nameOf: (stat: fs.Stats) => string;
+  readonly #follow = openResolver();
+  readonly #stats = new Map<string, fs.Stats>();
+  readonly #gates = new Map<string, Gate | undefined>();
 
-/**
- * The same for content, whose mode stays as it is: the closed folder behind its link comes last.
- */
-export function describeWay(top: string, nameOf: (stat: fs.Stats) => string) {
-  const parents = describeParents(top, nameOf);
-  const gate = findGate(top)?.stat;
-  return gate
-    ? [...parents, { path: top, mode: gate.mode & MODE_BITS, owner: nameOf(gate) }]
-    : parents;
-}
+  constructor(nameOf: (stat: fs.Stats) => string) {
+    this.#nameOf = nameOf;
+  }
 
-/** Adds the ACLs of these entries, and those of the folders above them. */
-export function withAcls(files: readonly FileEntry[], locate: (path: string) => string) {
-  const above = new Set(files.flatMap(({ parents = [] }) => parents.map(({ path }) => path)));
-  const gates = new Map([...above].map((path) => [path, findGate(path)?.path ?? path]));
-  const places = files.flatMap(({ path, kind }) => (kind === "link" ? [] : locate(path)));
-  const acls = readAcls([...gates.values(), ...places]);
-  const withAcl = <One extends Access>(one: One, kind: "file" | "folder", place = ""): One => {
-    const acl = acls.get(place)?.own ?? [];
-    const mayMatter = (one.mode & 0o070) !== 0 && !isOpenToAll({ ...one, acl }, kind);
-    return mayMatter ? { ...one, acl } : one;
-  };
-  return files.map((entry): FileEntry => {
-    const { path, kind, parents } = entry;
-    const own = kind === "link" ? entry : withAcl(entry, kind, locate(path));
-    if (parents === undefined) return own;
-    return { ...own, parents: parents.map((one) => withAcl(one, "folder", gates.get(one.path))) };
-  });
-}
+  /** For an outermost entry. Links on its path become plain folders and files in a copy. */
+  describeTop(top: string): Pick<FileEntry, "mode" | "parents"> {
+    const parents = this.describeParents(top);
+    const gate = this.#findGate(top)?.stat;
+    const isForRoot = gate?.uid === 0 && (gate.gid === 0 || (gate.mode & 0o010) === 0);
+    const mode = this.#stat(top).mode & (isForRoot ? 0o700 : MODE_BITS);
+    return dirname(top) === "/etc" ? { mode } : { mode, parents };
+  }
 
-/** The closed folder into which a link leads, unless its target is closed itself. */
-function findGate(path: string): { readonly path: string; readonly stat: fs.Stats } | undefined {
-  if ((fs.statSync(path).mode & 0o007) === 0) return undefined;
-  const from = realOf(dirname(path));
-  return listParents(realOf(path))
-    .filter((folder) => !isWithin(from, folder))
-    .map((folder) => ({ path: folder, stat: fs.statSync(folder) }))
-    .findLast(({ stat }) => (stat.mode & OTHERS_SEARCH) === 0);
+  /** The access to the folders above a path, from the top. */
+  describeParents(top: string): readonly Access[] {
+    return listParents(top).map((path) =>
+      this.#describe(path, this.#findGate(path)?.stat ?? this.#stat(path)),
+    );
+  }
+
+  /** The same for content, whose mode stays as it is. A closed folder behind its link is last. */
+  describeWay(top: string): readonly Access[] {
+    const parents = this.describeParents(top);
+    const gate = this.#findGate(top)?.stat;
+    return gate ? [...parents, this.#describe(top, gate)] : parents;
+  }
+
+  /** Adds the ACLs of these entries, and those of the folders above them. */
+  withAcls(files: readonly FileEntry[], locate: (path: string) => string): readonly FileEntry[] {
+    const above = new Set(files.flatMap(({ parents = [] }) => parents.map(({ path }) => path)));
+    const gates = new Map([...above].map((path) => [path, this.#findGate(path)?.path ?? path]));
+    const places = files.flatMap(({ path, kind }) => (kind === "link" ? [] : locate(path)));
+    const acls = readAcls([...gates.values(), ...places]);
+    const withAcl = <One extends Access>(one: One, kind: "file" | "folder", place = ""): One => {
+      const acl = acls.get(place)?.own ?? [];
+      const mayMatter = (one.mode & 0o070) !== 0 && !isOpenToAll({ ...one, acl }, kind);
+      return mayMatter ? { ...one, acl } : one;
+    };
+    return files.map((entry): FileEntry => {
+      const { path, kind, parents } = entry;
+      const own = kind === "link" ? entry : withAcl(entry, kind, locate(path));
+      if (parents === undefined) return own;
+      return { ...own, parents: parents.map((one) => withAcl(one, "folder", gates.get(one.path))) };
+    });
+  }
+
+  #describe(path: string, stat: fs.Stats): Access {
+    return { path, mode: stat.mode & MODE_BITS, owner: this.#nameOf(stat) };
+  }
+
+  #stat(path: string): fs.Stats {
+    const stat = this.#stats.get(path) ?? fs.statSync(path);
+    this.#stats.set(path, stat);
+    return stat;
+  }
+
+  /** The closed folder into which a link leads, unless its target is closed itself. */
+  #findGate(path: string): Gate | undefined {
+    if (this.#gates.has(path)) return this.#gates.get(path);
+    const from = this.#follow(dirname(path)).real;
+    const isClosed = (this.#stat(path).mode & 0o007) === 0;
+    const gate = (isClosed ? [] : listParents(this.#follow(path).real))
+      .filter((folder) => !isWithin(from, folder))
+      .map((folder) => ({ path: folder, stat: this.#stat(folder) }))
+      .findLast(({ stat }) => (stat.mode & OTHERS_SEARCH) === 0);
+    this.#gates.set(path, gate);
+    return gate;
+  }
 }
 
 /** The folders that this host lacks above the written entries, outermost first. */

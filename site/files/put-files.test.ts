@@ -29,7 +29,7 @@ suite("the files of a revision", () => {
     fs.writeFileSync(at(path), text, { mode });
   };
   const take = (...names: string[]): readonly FileEntry[] => {
-    const { files } = scanFiles(scope, names.map(at), true);
+    const { files } = scanFiles(scope, names.map(at), { isLimited: true });
     for (const one of files) if (one.kind === "file") store.addFile(one.path, one.content);
     store.settle();
     return files;

@@ -14,6 +14,7 @@ import {
 import { groupBy, listParents } from "../../base/index.ts";
 import { findPackages } from "../../linux/find-packages.ts";
 import { databaseOf, isByProduct } from "../plan/by-products.ts";
+import { digestAnew } from "./read-entry.ts";
 import type { RevisionStore } from "./revision-store.ts";
 import { locateIn, scanFiles } from "./scan-files.ts";
 import { Stopped } from "./stopped.ts";
@@ -32,6 +33,8 @@ export interface Putting
   readonly files: readonly FileEntry[];
   /** Single files to remove. */
   readonly gone: readonly string[];
+  /** The result of `scanForPutting`, if the caller has it. */
+  readonly present?: readonly FileEntry[];
   /** True for a host's first files: it also gets the data that it lacks. */
   readonly isFirst?: boolean;
   /** Paths that stay as this host has them. */
@@ -70,8 +73,7 @@ export function putFiles(store: RevisionStore, putting: Putting): boolean {
   const { scope, gone } = putting;
   const files = putting.files.filter(({ path }) => !isExcluded(scope, path));
   checkFiles(scope, files);
-  const singles = files.flatMap(({ path, isSingle }) => (isSingle ? [path] : []));
-  const found = scanFiles(scope, [...singles, ...gone]).files;
+  const found = putting.present ?? scanForPutting(putting);
   const [old, next] = [byPath(found), byPath(files)];
   const isSeed = (path: string): boolean =>
     putting.isFirst === true && !fs.existsSync(path) && !fs.existsSync(databaseOf(path));
@@ -91,6 +93,17 @@ export function putFiles(store: RevisionStore, putting: Putting): boolean {
   const locate = locateIn(scope);
   const replacing = { ...putting, files, written, lost, locate, onLateEdit } as const;
   return replaceEntries(store, replacing).isKept;
+}
+
+/** This host's files at all paths that the change may touch. */
+export function scanForPutting(
+  { scope, files, gone }: Pick<Putting, "scope" | "files" | "gone">,
+  digest = digestAnew,
+): readonly FileEntry[] {
+  const singles = files.flatMap(({ path, isSingle }) =>
+    isSingle && !isExcluded(scope, path) ? [path] : [],
+  );
+  return scanFiles(scope, [...singles, ...gone], { digest }).files;
 }
 
 /** Throws for all that would stop `putFiles` on a host that has `present`. Gives what it writes. */

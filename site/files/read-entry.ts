@@ -19,6 +19,12 @@ const LOW_SURROGATE = 0xdc00;
 /** Gives `user:group`; see `openOwnerNames`. */
 export type OwnerNames = (stat: Pick<fs.Stats, "uid" | "gid">) => string;
 
+/** Gives the SHA-256 of a held file, whose real path is `place`. */
+export type Digester = (held: string, place: string) => string;
+
+/** Reads each file. */
+export const digestAnew: Digester = (held) => digestFile(held);
+
 /** Null for a socket, a pipe or a device, which are neither compared nor copied. */
 export function kindOf(stat: fs.Stats | fs.BigIntStats | null): KeyedEntry["kind"] | null {
   if (stat?.isFile()) return "file";
@@ -49,9 +55,13 @@ export function readPlace(place: string, nameOf: OwnerNames): KeyedEntry | null 
 }
 
 /** The same for a path whose folder is held. */
-export function readHeld(held: string, nameOf: OwnerNames): KeyedEntry | null {
+export function readHeld(
+  held: string,
+  nameOf: OwnerNames,
+  digest?: (held: string) => string,
+): KeyedEntry | null {
   const stat = fs.lstatSync(held, { throwIfNoEntry: false });
-  return stat === undefined ? null : readEntry(held, stat, nameOf);
+  return stat === undefined ? null : readEntry(held, stat, nameOf, digest);
 }
 
 /** If a link's target is not UTF-8, each byte above ASCII becomes a lone surrogate. */

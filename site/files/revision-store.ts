@@ -59,7 +59,7 @@ export class RevisionStore {
   /** The file of an object, also of one that is not durable yet. */
   pathOf(digest: string): string {
     assert(/^[0-9a-f]{64}$/.test(digest), "the name of an object is a SHA-256");
-    return this.#unsettled.get(digest) ?? join(this.#folder, "objects", digest);
+    return this.#unsettled.get(digest) ?? `${this.#folder}/objects/${digest}`;
   }
 
   /** The object of an entry or, if it was only listed, the file itself. */

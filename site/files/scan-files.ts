@@ -17,8 +17,8 @@ import {
 import { openOwnerNames, readLink } from "../../linux/host-checks/index.ts";
 import { ENTRIES_MAX, SEED_MAX } from "../inventory/inventory.ts";
 import { isUnnameable } from "../plan/content-layout.ts";
-import { describeTop, withAcls } from "./parent-folders.ts";
-import { kindOf, readEntry, readLabels } from "./read-entry.ts";
+import { AccessReader } from "./parent-folders.ts";
+import { type Digester, digestAnew, kindOf, readEntry, readLabels } from "./read-entry.ts";
 import {
   inFolders,
   LINKS_MAX,
@@ -42,7 +42,7 @@ export function locateIn(scope: FileScope): (path: string) => string {
 export function findFiles(scope: FileScope, names: readonly string[], isLimited: boolean) {
   const [locate, resolvePath] = [locateIn(scope), openResolver()];
   const found = new Map<string, fs.Stats>();
-  const size = { files: 0, bytes: 0 };
+  const [size, trees] = [{ files: 0, bytes: 0 }, new Set(scope.trees)];
   const visit = (path: string, held: string) => {
     if (found.has(path) || isExcluded(scope, path)) return "pass";
     const stat = fs.lstatSync(held, { throwIfNoEntry: false }) ?? null;
@@ -70,7 +70,7 @@ export function findFiles(scope: FileScope, names: readonly string[], isLimited:
     const top = findTop(scope, name);
     if (top === undefined || links > LINKS_MAX) return name;
     // The owner of a document root must not be able to hold up the configuration with a link.
-    if (!scope.trees.includes(top) && resolvePath(top).isUnfollowed) return null;
+    if (!trees.has(top) && resolvePath(top).isUnfollowed) return null;
     const parts = name.slice(top.length).split("/");
     for (let count = 1; count <= parts.length; count++) {
       const path = `${top}${parts.slice(0, count).join("/")}`;
@@ -98,14 +98,19 @@ export function findFiles(scope: FileScope, names: readonly string[], isLimited:
 }
 
 /** Reads what `findFiles` finds. */
-export function scanFiles(scope: FileScope, names: readonly string[], isLimited = false) {
+export function scanFiles(
+  scope: FileScope,
+  names: readonly string[],
+  { isLimited = false, digest = digestAnew }: { isLimited?: boolean; digest?: Digester } = {},
+) {
   const { found, outside } = findFiles(scope, names, isLimited);
   const [nameOf, locate] = [openOwnerNames(), locateIn(scope)];
+  const access = new AccessReader(nameOf);
   const labels = readLabels([...found.keys()]);
   const entries = inFolders(
     [...found],
     ([path]) => locate(path),
-    (held, [, stat]) => readEntry(held, stat, nameOf),
+    (held, [path, stat]) => readEntry(held, stat, nameOf, () => digest(held, locate(path))),
   );
   const files = [...found.keys()].map((path, at): FileEntry => {
     const entry = entries[at];
@@ -115,10 +120,10 @@ export function scanFiles(scope: FileScope, names: readonly string[], isLimited 
       ...entry,
       label: labels.get(path) ?? "",
       ...(isInTree(scope, path) && !isData(scope, path) ? {} : { isSingle: true }),
-      ...(findTop(scope, path) === path ? describeTop(path, nameOf) : {}),
+      ...(findTop(scope, path) === path ? access.describeTop(path) : {}),
     };
   });
-  return { files: sortEntries(withAcls(files, locate)), outside };
+  return { files: sortEntries(access.withAcls(files, locate)), outside };
 }
 
 /** The files of those data folders that are small enough to be copied to a new host. */

@@ -1,6 +1,6 @@
 /** Where a site's content lies, as far as a deployment copies it: one view for both hosts. */
 import type { FileEntry } from "../../agent/core/deployment/index.ts";
-import { compareText, isWithin, listParents } from "../../base/index.ts";
+import { compareText, isWithin, listHolding, listParents } from "../../base/index.ts";
 
 /** A part of the content that deployments leave alone. */
 export interface LeftContent {
@@ -86,8 +86,9 @@ export function joinLayouts(
 ): ContentLayout {
   const others = new Map(target.places.map((one) => [one.path, one]));
   // The target's configuration may be a stock one, so only its roots count.
+  const aboveServed = new Set(target.served.flatMap((root) => [...listParents(root), root]));
   const isServed = (other: IncludedPlace | undefined): boolean =>
-    other?.isContent === true && target.served.some((root) => isWithin(root, other.real));
+    other?.isContent === true && aboveServed.has(other.real);
   const own = source.places.filter(
     (one) => one.isContent || one.isOutside || isServed(others.get(one.path)),
   );
@@ -120,7 +121,7 @@ export function joinLayouts(
   const tops = listOutermost(
     places.flatMap((one) => (byName.includes(one) ? one.path : [...one.links, one.real])),
   );
-  const isTouched = ({ path }: LeftContent): boolean => tops.some((top) => isWithin(path, top));
+  const isTouched = ({ path }: LeftContent): boolean => listHolding(tops, path).length > 0;
   // The source's reason counts.
   const all = [...left, ...renamed].filter(isTouched).toReversed();
   const reasons = [...all.filter((one) => one.isOfTarget), ...all.filter((one) => !one.isOfTarget)];

@@ -1,5 +1,5 @@
 /** The revisions of a server's files, and the drafts that deployments have stopped. */
-import { compareText, coversPath, isWithin } from "../../../base/index.ts";
+import { compareText, coversPath, listHolding } from "../../../base/index.ts";
 import type { NodeName, ResourceNote } from "../model/index.ts";
 import type { DeployStop, StopCode } from "./deploy-stop.ts";
 import { type Deployment, hasReached, isCrash } from "./step-deployment.ts";
@@ -148,26 +148,26 @@ export interface RevisionList {
 
 /** True for a path in a folder that is taken as a whole. */
 export function isInTree(scope: FileScope, path: string): boolean {
-  return scope.trees.some((tree) => isWithin(path, tree)) && !isContent(scope, path);
+  return listHolding(scope.trees, path).length > 0 && !isContent(scope, path);
 }
 
 /** True for a path in a place of content, unless a tree inside of that has it. */
 export function isContent({ content = [], trees }: FileScope, path: string): boolean {
-  const isInner = (top: string): boolean =>
-    trees.some((tree) => tree.length >= top.length && isWithin(path, tree));
-  return content.some((top) => isWithin(path, top) && !isInner(top));
+  const top = listHolding(content, path).at(-1);
+  return top !== undefined && !listHolding(trees, path).some((tree) => tree.length >= top.length);
 }
 
 /** True for a folder that the server writes to, and for all below it that is no tree itself. */
 export function isData({ data = [], trees }: FileScope, path: string): boolean {
-  const isNamedBelow = (folder: string): boolean =>
-    trees.some((tree) => tree.length > folder.length && isWithin(path, tree));
-  return data.some((folder) => isWithin(path, folder) && !isNamedBelow(folder));
+  const folder = listHolding(data, path).at(-1);
+  return (
+    folder !== undefined && !listHolding(trees, path).some((tree) => tree.length > folder.length)
+  );
 }
 
 /** The outermost allowed folder that has the path. Only these folders may be links themselves. */
 export function findTop({ trees, shared }: FileScope, path: string): string | undefined {
-  const around = [...trees, ...shared].filter((folder) => isWithin(path, folder));
+  const around = [...listHolding(trees, path), ...listHolding(shared, path)];
   return around.sort((a, b) => a.length - b.length)[0];
 }
 
