@@ -88,6 +88,7 @@ export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";
 export {
   isSameJson,
   recallWeakly,
+  rememberByObject,
   rememberByText,
   rememberFor,
   rememberRecent,

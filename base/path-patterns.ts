@@ -1,5 +1,5 @@
 /** Paths, and the patterns of `drift-ignore` and `deploy_exclude`. */
-import { rememberByText } from "./remember.ts";
+import { rememberByObject, rememberByText } from "./remember.ts";
 
 /** The kinds that may precede a path in a pattern, as in `file:/etc/motd`. */
 const PATH_KINDS = ["file", "link", "certificate", "key", "folder"];
@@ -68,12 +68,11 @@ export function findInnermost<Value>(
   return undefined;
 }
 
-const setsOfFolders = new WeakMap<readonly string[], ReadonlySet<string>>();
+const toSet = rememberByObject((folders: readonly string[]) => new Set(folders));
 
 /** Those folders that have the path, outermost first. The time does not grow with the list. */
 export function listHolding(folders: readonly string[], path: string): readonly string[] {
-  const all = setsOfFolders.get(folders) ?? new Set(folders);
-  setsOfFolders.set(folders, all);
+  const all = toSet(folders);
   const found: string[] = [];
   for (let end = path.indexOf("/"); end >= 0 && all.size > 0; end = path.indexOf("/", end + 1)) {
     const folder = path.slice(0, end);

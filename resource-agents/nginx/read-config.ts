@@ -10,7 +10,7 @@ import type {
   ServedSource,
   ServedUdpListener,
 } from "../../base/index.ts";
-import { groupBy, recallWeakly } from "../../base/index.ts";
+import { groupBy, recallWeakly, rememberByObject } from "../../base/index.ts";
 import {
   areUnchanged,
   type CertificatePair,
@@ -507,14 +507,12 @@ function isLocalGateway(pass: Directive, backends: Block): boolean {
 }
 
 /** Each site looks its settings up in the block that has all sites. */
-const indexes = new WeakMap<Block, ReadonlyMap<string, Block>>();
+const groupByName = rememberByObject((block: Block) => groupBy(block, ({ name }) => name));
 const INDEXED_MIN = 50;
 
 function named(block: Block, wanted: string): Block {
   if (block.length < INDEXED_MIN) return block.filter(({ name }) => name === wanted);
-  const byName = indexes.get(block) ?? groupBy(block, ({ name }) => name);
-  indexes.set(block, byName);
-  return byName.get(wanted) ?? [];
+  return groupByName(block).get(wanted) ?? [];
 }
 
 function blocksNamed(block: Block, wanted: string): readonly Block[] {

@@ -187,7 +187,7 @@ suite("a command that takes an access rule back", () => {
     return result;
   }
 
-  test("a folder that drops the rule publishes its own pages, and stops for an upload", async () => {
+  test("a folder that drops the rule publishes its pages, and stops for an upload", async () => {
     assert.equal(await handIn(LOGIN, { "www/staff/page": "1" }), 0);
     await put("ip2", { [PAY]: "1" });
     assert.equal(await handIn("", { "www/staff/page": "1" }), `ip2 ${PAY}`);
