@@ -8,7 +8,8 @@ import { dirname, join } from "node:path";
 import { execa, execaSync } from "execa";
 import { type DeployedServer, type FileScope, findTop } from "../../agent/core/deployment/index.ts";
 import { isWithin } from "../../base/index.ts";
-import { putFiles } from "../files/put-files.ts";
+import { openKnownDigests } from "../drift/known-digests.ts";
+import { putFiles, scanForPutting } from "../files/put-files.ts";
 import { placeOf } from "../files/real-paths.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import type { ContentLayout } from "../plan/content-layout.ts";
@@ -86,7 +87,10 @@ export function stageFiles(
     mount("overlay", `lowerdir=${folder},upperdir=${upper},workdir=${work}`, folder);
   }
   const keptFolder = join(scratch, "kept");
-  putFiles(store, { scope, files, gone: input.gone, known, keptFolder, mayExpose: true });
+  const change = { scope, files, gone: input.gone };
+  const digest = openKnownDigests(host.stateFolder, input.described.order.resource);
+  const present = scanForPutting(change, digest);
+  putFiles(store, { ...change, present, known, keptFolder, mayExpose: true });
 }
 
 /** The true place of a folder, or of the nearest one above a file or a path that is not there. */

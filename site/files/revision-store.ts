@@ -49,6 +49,8 @@ export class RevisionStore {
   readonly #folder: string;
   /** New objects that are not durable yet, with their temporary files. */
   readonly #unsettled = new Map<string, string>();
+  /** Objects that were seen. Only `sweep` removes any, and the agent runs one process at a time. */
+  readonly #present = new Set<string>();
   /** The lists of files that were read last. A deployment asks for the same few again and again. */
   readonly #lists = new Map<string, readonly FileEntry[]>();
 
@@ -64,7 +66,7 @@ export class RevisionStore {
 
   /** The object of an entry or, if it was only listed, the file itself. */
   placeOf({ path, content }: Pick<FileEntry, "path" | "content">): string {
-    return fs.existsSync(this.pathOf(content)) ? this.pathOf(content) : path;
+    return this.has(content) ? this.pathOf(content) : path;
   }
 
   keptFolder(resource: string, revision: number): string {
@@ -72,7 +74,8 @@ export class RevisionStore {
   }
 
   has(digest: string): boolean {
-    return fs.existsSync(this.pathOf(digest));
+    if (!this.#present.has(digest) && fs.existsSync(this.pathOf(digest))) this.#present.add(digest);
+    return this.#present.has(digest);
   }
 
   /** The name of a file that `adopt` will take. */
@@ -97,6 +100,8 @@ export class RevisionStore {
   settle(): void {
     const parts = [...this.#unsettled];
     this.#unsettled.clear();
+    // They count again once they are seen under their names.
+    for (const [digest] of parts) this.#present.delete(digest);
     if (parts.length === 0) return;
     flushCreated(parts.map(([, part]) => part));
     for (const [digest, part] of parts) fs.renameSync(part, this.pathOf(digest));
@@ -215,6 +220,7 @@ export class RevisionStore {
       for (const one of [digest, ...listContents(changes.flatMap(({ from }) => from ?? []))])
         needed.add(one);
     }
+    this.#present.clear();
     for (const name of this.#names("objects").filter((one) => !needed.has(one))) {
       fs.rmSync(join(this.#folder, "objects", name));
     }
