@@ -85,6 +85,7 @@ export const EXAMPLE_STATUS: ClusterStatus = {
   watchdogs: null,
   earlyTakeover: null,
   lastInterruption: null,
+  latestChange: null,
   counters: { refusedReplay: 1, refusedKey: 2 },
   pending: [],
   warnings: [],
