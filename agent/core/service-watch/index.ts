@@ -45,6 +45,7 @@ export {
   BAN,
   BODY,
   REFUSED,
+  SHARE,
   SPOOL,
   TIMEOUT,
   TROUBLE,

@@ -55,6 +55,22 @@ suite("an error in the log", () => {
   }
 });
 
+suite("a permanent redirect", () => {
+  for (const [name, path, redirectsPerPage, isCheap] of [
+    ["of a link shortener shows that the application works", "/app/x", 30, false],
+    ["that leads to a page, as to HTTPS, does not", "/app/x", 2, true],
+    ["outside of the proxied paths does not", "/x", 30, true],
+  ] as const) {
+    test(name, () => {
+      const statusAt = (at: number) => (at % (redirectsPerPage + 1) === 0 ? 200 : 301);
+      const lines = Array.from({ length: 100 }, (_, at) => `${at} a ${path} ${statusAt(at)}`);
+      const { counter } = play(...lines);
+      counter.countLine("log", { client: "a", path, status: "301", method: "GET" }, 1);
+      assert.equal(counter.closeInterval().cheap !== undefined, isCheap);
+    });
+  }
+});
+
 suite("a cancelled request counts as a failure", () => {
   for (const [name, cancelled, ...before] of [
     ["of a new address", 1],

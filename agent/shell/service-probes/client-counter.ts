@@ -11,6 +11,7 @@ import {
   type TrafficSample,
 } from "../../core/service-watch/index.ts";
 import { ErrorSpread } from "./error-spread.ts";
+import { RedirectShare } from "./redirect-share.ts";
 import {
   isCheapStatus,
   isDelivered,
@@ -127,6 +128,7 @@ export class ClientCounter {
   readonly #hasOtherBackends: boolean;
   readonly #clock: () => number;
   readonly #spread = new ErrorSpread();
+  readonly #redirects = new RedirectShare();
   /** Counters include this host's probes, which are taken out here. */
   #tally = new Tally();
   /** The starts of the probes under way, and the number of those noted in this interval. */
@@ -188,10 +190,12 @@ export class ClientCounter {
       ? "counts"
       : this.#spread.note({ ...request, weight }, this.#clock());
     const status = verdict === "limited" ? TOO_MANY_REQUESTS : logged;
-    if (verdict === "unproven") this.#tally.partOf(part).unproven += weight;
-    else this.#tally.add(part, status, weight, isStatic || isCheapStatus(status));
-    if (page?.path === target && status < 400) this.#tally.partOf(part).isPathServed = true;
     const isProxied = page?.isPassed === true || page?.group !== undefined;
+    const isOfApplication = isProxied && !isStatic && this.#redirects.isWorkOfPart(part, status);
+    const isCheap = isStatic || (isCheapStatus(status) && !isOfApplication);
+    if (verdict === "unproven") this.#tally.partOf(part).unproven += weight;
+    else this.#tally.add(part, status, weight, isCheap);
+    if (page?.path === target && status < 400) this.#tally.partOf(part).isPathServed = true;
     if (!(isProxied || (this.#hasOtherBackends && !isStatic))) return;
     const { proxied } = this.#tally.partOf(part);
     if (isDelivered(status)) proxied.good += weight;

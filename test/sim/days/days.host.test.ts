@@ -38,6 +38,7 @@ const HEALTHY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
   "impatient clicks on a busy site": [914697, 961257],
   "closed tabs, and polls that are cancelled in a lull": [914241, 914598],
   "impatient crawlers that a login refuses": [952074],
+  "short links that redirect permanently, with a few errors": [1000033, 1000063, 1000087],
 };
 const FAULTY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
   "a certificate in front of a backend that refuses probes": [1103],
