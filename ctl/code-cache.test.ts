@@ -16,12 +16,10 @@ import { join } from "node:path";
 import { transformSync } from "esbuild";
 import { setup, suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
 
-/** Long enough to be kept. */
-const PADDING = `// ${"-".repeat(12_000)}\n`;
 const START = `const { cachingLoad } = require("./code-cache.cjs");
-  const [programs, cache] = process.argv.slice(2);
+  const [programs, cache, key] = process.argv.slice(2);
   const load = cachingLoad({ programs, cache, loadOther: require });
-  process.stdout.write(String(load("./first.cjs").answer()));`;
+  process.stdout.write(String(load("./first.cjs#" + key).answer()));`;
 
 suite("code cache of the parts of a program", () => {
   let built = "";
@@ -47,16 +45,18 @@ suite("code cache of the parts of a program", () => {
     mkdirSync(programs);
     write(
       "first",
-      'exports.answer = () => require("./second.cjs").number + require("node:path").sep;',
+      'exports.answer = () => require("./second.cjs#main").number + require("node:path").sep;',
     );
     write("second", "exports.number = 1;");
   });
   teardown(() => rmSync(folder, { recursive: true }));
 
-  const write = (name: string, text: string): void =>
-    writeFileSync(join(programs, `${name}.cjs`), `${PADDING}${text}`);
-  const start = (): string => {
-    const argv = [join(built, "start.cjs"), programs, cache];
+  const write = (name: string, text: string, other = ""): void => {
+    const modules = `({ main(exports, require) { ${text} }, other(exports) { ${other} } })`;
+    writeFileSync(join(programs, `${name}.cjs`), modules);
+  };
+  const start = (key = "main"): string => {
+    const argv = [join(built, "start.cjs"), programs, cache, key];
     const { stdout, stderr, status } = spawnSync(process.execPath, argv, { encoding: "utf8" });
     assert.deepEqual({ stderr, status }, { stderr: "", status: 0 });
     return stdout;
@@ -68,10 +68,10 @@ suite("code cache of the parts of a program", () => {
     return join(cache, found);
   };
   /** Another text of the same length and time: what is kept of the former one is taken for it. */
-  const replaceUnseen = (name: string, text: string): void => {
+  const replaceUnseen = (name: string, text: string, other = ""): void => {
     const path = join(programs, `${name}.cjs`);
     const { atime, mtime } = statSync(path);
-    write(name, text);
+    write(name, text, other);
     utimesSync(path, atime, mtime);
   };
 
@@ -83,6 +83,21 @@ suite("code cache of the parts of a program", () => {
     assert.equal(statSync(keptOf("second")).ino, ino);
     replaceUnseen("second", "exports.number = 2;");
     assert.equal(start(), "1/");
+  });
+
+  test("adds a module at its first use, and keeps those that it had", () => {
+    const answer = (value: number): string => `exports.answer = () => ${value};`;
+    write("first", answer(1), answer(2));
+    assert.deepEqual([start(), start("other")], ["1", "2"]);
+    const { ino } = statSync(keptOf("first"));
+    replaceUnseen("first", answer(3), answer(4));
+    assert.deepEqual([start(), start("other")], ["1", "2"]);
+    assert.equal(statSync(keptOf("first")).ino, ino);
+  });
+
+  test("reads a part as UTF-8", () => {
+    write("second", 'exports.number = "ü";');
+    assert.equal(start(), "ü/");
   });
 
   test("a part of another time is another part, and the former one is removed", () => {

@@ -1,10 +1,12 @@
 /**
- * Loads the parts of a built program from V8's code cache, written at an earlier start. That takes
- * about half as long as compiling them. Node.js has this built in from 22.1 on; this works with 20
- * too.
+ * Loads the modules of a built program from its parts, with the code that V8 compiled at earlier
+ * starts. That takes about half as long as compiling them. Node.js has such a cache from 22.1 on;
+ * this works with 20 too.
  */
-import { createHash } from "node:crypto";
+import { isAscii } from "node:buffer";
 import {
+  accessSync,
+  constants,
   existsSync,
   lstatSync,
   mkdirSync,
@@ -19,7 +21,7 @@ import { basename, join } from "node:path";
 import { Script } from "node:vm";
 import { readPaths } from "./paths.ts";
 
-/** The `require` that a part gets. */
+/** The `require` that a module gets. */
 export type Load = (id: string) => unknown;
 
 /** The folders of the parts and of their compiled code, and the `require` for everything else. */
@@ -30,9 +32,21 @@ interface CodeCache {
   readonly loadOther: Load;
 }
 
-const PART = /^\.\/[\w-]+\.cjs$/;
-/** Compiling a shorter part takes no longer than reading its compiled code. */
-const CACHED_LENGTH_MIN = 10_000;
+/** A file of modules. Its text is an object with one function for each of them. */
+interface Part {
+  /** Where its compiled code is kept. */
+  readonly path: string;
+  readonly script: Script;
+  readonly modules: Record<string, (exports: object, load: Load, module: object) => void>;
+  /** The modules that have been compiled, by this process or for the cache. */
+  readonly used: Set<string>;
+  readonly keptCount: number;
+}
+
+/** A module of a part, such as `./lbctl-1a2b.cjs#ctl/session.ts`. */
+const MODULE = /^\.\/([\w-]+\.cjs)#(.+)$/;
+/** In a process that runs for long, V8 drops the code of functions that are no longer called. */
+const FRESH_MAX_S = 60;
 const DIGEST_BYTES = 32;
 const WRITABLE_BY_OTHERS = 0o022;
 
@@ -42,35 +56,42 @@ export function loadParts(programs: string, loadOther: Load): Load {
 }
 
 /**
- * A `require` for the parts. Compiled code that is not in the cache yet is put there when the
- * process ends, if its user owns the cache. A missing, damaged or untrusted cache is ignored.
+ * A `require` for the modules of the parts. If one is not in the cache yet, its part is put there
+ * again when the process ends, provided that this user may write to the cache. A missing, damaged
+ * or untrusted cache is ignored.
  */
 export function cachingLoad(where: CodeCache): Load {
   const { programs, cache, loadOther } = where;
   const loaded = new Map<string, { exports: unknown }>();
-  const compiled = new Map<string, Script>();
+  const parts = new Map<string, Part>();
   const isTrusted = isOwn(cache);
-  const compilePlain = (text: string, filename: string): Script => new Script(text, { filename });
-  const compileCached = (text: string, filename: string): Script => {
+  const compile = (name: string): Part => {
+    const filename = join(programs, name);
     const path = join(cache, cachedName(filename));
-    const cachedData = isTrusted ? readChecked(path) : undefined;
-    const script = new Script(text, { filename, ...(cachedData && { cachedData }) });
-    if (cachedData === undefined || script.cachedDataRejected === true) compiled.set(path, script);
-    return script;
+    const kept = isTrusted ? readChecked(path) : undefined;
+    const bytes = readFileSync(filename);
+    // Decoding UTF-8 takes several times as long.
+    const text = bytes.toString(isAscii(bytes) ? "latin1" : "utf8");
+    const script = new Script(text, { filename, ...(kept && { cachedData: kept.code }) });
+    const used = new Set(script.cachedDataRejected === false ? kept?.used : []);
+    return { path, script, modules: script.runInThisContext(), used, keptCount: used.size };
   };
   const load: Load = (id) => {
-    if (!PART.test(id)) return loadOther(id);
+    const [, name, key = ""] = MODULE.exec(id) ?? [];
+    if (name === undefined) return loadOther(id);
     const known = loaded.get(id);
     if (known !== undefined) return known.exports;
     const module = { exports: {} };
     loaded.set(id, module);
-    const filename = join(programs, id);
-    const text = `(function (exports, require, module) {${readFileSync(filename, "utf8")}\n})`;
-    const compile = text.length < CACHED_LENGTH_MIN ? compilePlain : compileCached;
-    compile(text, filename).runInThisContext()(module.exports, load, module);
+    const part = parts.get(name) ?? compile(name);
+    parts.set(name, part);
+    part.used.add(key);
+    const run = part.modules[key];
+    if (run === undefined) throw new Error(`${name} has no module ${key}`);
+    run(module.exports, load, module);
     return module.exports;
   };
-  process.on("exit", () => keep(where, compiled));
+  process.on("exit", () => keep(where, [...parts.values()]));
   return load;
 }
 
@@ -90,30 +111,38 @@ function isOwn(folder: string): boolean {
   }
 }
 
-/** The cached code if its digest matches: V8 checks only the length, and crashes on damage. */
-function readChecked(path: string): Buffer | undefined {
+/**
+ * Reads a digest, a line with the names of the compiled modules, and their code. The digest must
+ * match: V8 checks only the length, and crashes on damage.
+ */
+function readChecked(path: string): { used: string[]; code: Buffer } | undefined {
   try {
     const bytes = readFileSync(path);
-    const code = bytes.subarray(DIGEST_BYTES);
-    return digestOf(code).equals(bytes.subarray(0, DIGEST_BYTES)) ? code : undefined;
+    const content = bytes.subarray(DIGEST_BYTES);
+    if (!digestOf(content).equals(bytes.subarray(0, DIGEST_BYTES))) return undefined;
+    const end = content.indexOf("\n");
+    return { used: content.toString("utf8", 0, end).split(" "), code: content.subarray(end + 1) };
   } catch {
     return undefined;
   }
 }
 
 function digestOf(code: Buffer): Buffer {
-  return createHash("sha256").update(code).digest();
+  // Loaded here, because a start without a cache may not need it.
+  return process.getBuiltinModule("node:crypto").hash("sha256", code, "buffer");
 }
 
-function keep({ programs, cache }: CodeCache, compiled: ReadonlyMap<string, Script>): void {
-  if (compiled.size === 0) return;
+function keep({ programs, cache }: CodeCache, parts: readonly Part[]): void {
+  const grown = parts.filter(({ used, keptCount }) => used.size > keptCount);
+  if (grown.length === 0 || process.uptime() > FRESH_MAX_S) return;
   // All users share the cache, whatever the umask of the first one.
   const umask = process.umask(0o022);
   try {
     if (!existsSync(cache)) mkdirSync(cache, { mode: 0o755 });
     if (!isOwn(cache)) return;
+    accessSync(cache, constants.W_OK);
     removeOld(programs, cache);
-    for (const [path, script] of compiled) writeChecked(path, script.createCachedData());
+    for (const part of grown) writeChecked(part);
   } catch {
     // No agent has run here, the disk is full, or the cache is root's. The command has done its
     // work, and the next one compiles again. `removeOld` takes away a half-written file.
@@ -122,15 +151,17 @@ function keep({ programs, cache }: CodeCache, compiled: ReadonlyMap<string, Scri
   }
 }
 
-function writeChecked(path: string, code: Buffer): void {
+function writeChecked({ path, script, used }: Part): void {
+  const names = Buffer.from(`${[...used].join(" ")}\n`);
+  const content = Buffer.concat([names, script.createCachedData()]);
   const beside = `${path}.${process.pid}`;
-  writeFileSync(beside, Buffer.concat([digestOf(code), code]), { mode: 0o644 });
+  writeFileSync(beside, Buffer.concat([digestOf(content), content]), { mode: 0o644 });
   renameSync(beside, path);
 }
 
 /** Removes compiled code that is left over from another release. */
 function removeOld(programs: string, cache: string): void {
-  const names = readdirSync(programs).filter((name) => PART.test(`./${name}`));
+  const names = readdirSync(programs).filter((name) => name.endsWith(".cjs"));
   const current = new Set(names.map((name) => cachedName(join(programs, name))));
   for (const name of readdirSync(cache)) {
     if (!current.has(name)) rmSync(join(cache, name), { force: true });

@@ -24,6 +24,7 @@ import { Call, type Options } from "./commands/call.ts";
 import { CERTIFICATE_COMMAND } from "./commands/certificate-commands.ts";
 import { CLUSTER_COMMAND } from "./commands/cluster/cluster-commands.ts";
 import { INIT_COMMAND, JOIN_COMMAND } from "./commands/cluster/init-commands.ts";
+import { QUORUM_COMMAND } from "./commands/cluster/quorum-commands.ts";
 import { REPORT_COMMAND } from "./commands/cluster/report-commands.ts";
 import {
   addCommand,
@@ -33,6 +34,7 @@ import {
   unknownCommand,
   withPlan,
 } from "./commands/command-kit.ts";
+import { CONFIG_COMMAND } from "./commands/configuration/config-commands.ts";
 import { refuseForFile } from "./commands/configuration/file-agent.ts";
 import { DRILL_COMMAND } from "./commands/drill-commands.ts";
 import { refuseElsewhere } from "./commands/known-elsewhere.ts";
@@ -42,7 +44,7 @@ import { PROPERTY_COMMAND } from "./commands/property-commands.ts";
 import { CONSTRAINT_COMMAND } from "./commands/resources/constraint-commands.ts";
 import { RESOURCE_COMMAND } from "./commands/resources/resource-commands.ts";
 import { TAG_COMMAND } from "./commands/resources/value-commands.ts";
-import { CONFIG_COMMAND, QUORUM_COMMAND, STATUS_COMMAND } from "./commands/status-commands.ts";
+import { STATUS_COMMAND } from "./commands/status-commands.ts";
 import { STONITH_COMMAND } from "./commands/stonith-commands.ts";
 import { TIMELINE_COMMAND } from "./commands/timeline-commands.ts";
 import { CtlError, EXIT, NoAccessError, systemCode, systemFailure } from "./ctl-error.ts";
@@ -52,55 +54,76 @@ import { arrangeWords, modernWords, takeFile } from "./parse/old-words.ts";
 import { PROGRAM } from "./program-name.ts";
 import { printError, type Session } from "./session.ts";
 
-/** The commands of the first word, under their headings in the help. */
-const GROUPS: Readonly<Record<string, readonly CommandSpec[]>> = {
-  "Monitor:": [STATUS_COMMAND, IS_ACTIVE_COMMAND, MON_COMMAND, METRICS_COMMAND, ALERT_COMMAND],
-  "Change and maintain:": [
-    RESOURCE_COMMAND,
-    BACKEND_COMMAND,
-    CERTIFICATE_COMMAND,
-    NODE_COMMAND,
-    CONFIG_COMMAND,
-    PROPERTY_COMMAND,
-    CONSTRAINT_COMMAND,
-    TAG_COMMAND,
-    CIB_COMMAND,
-  ],
-  "Set up a pair:": [INIT_COMMAND, JOIN_COMMAND, CLUSTER_COMMAND],
-  "Prevent split brain:": [QUORUM_COMMAND, STONITH_COMMAND],
-  "Check and test:": [
-    DOCTOR_COMMAND,
-    DRIFT_COMMAND,
-    VERIFY_COMMAND,
-    DRILL_COMMAND,
-    SIMULATE_COMMAND,
-  ],
-  "Troubleshoot:": [TIMELINE_COMMAND, EXPLAIN_COMMAND, REPORT_COMMAND],
-  "About lbctl:": [
-    {
-      name: "version",
-      summary: "show the releases of lbctl and of the agent on this host",
-      run: async ({ terminal, withAgent }) => {
-        terminal.out(`lbctl ${RELEASE}`);
-        terminal.out(`lb-agent ${await withAgent((agent) => agent.getRelease())}`);
-      },
-    },
-    {
-      name: "help [COMMAND]",
-      summary: "show the help of lbctl or of a command",
-      options: [["--all", "describe all commands and options, not only the daily ones"]],
-      run: (call, words) => printHelp(buildProgram(call, words[0]), words, call.has("all")),
-    },
-  ],
+const VERSION_COMMAND: CommandSpec = {
+  name: "version",
+  summary: "show the releases of lbctl and of the agent on this host",
+  run: async ({ terminal, withAgent }) => {
+    terminal.out(`lbctl ${RELEASE}`);
+    terminal.out(`lb-agent ${await withAgent((agent) => agent.getRelease())}`);
+  },
 };
-const COMMANDS = Object.values(GROUPS).flat();
+const HELP_COMMAND: CommandSpec = {
+  name: "help [COMMAND]",
+  summary: "show the help of lbctl or of a command",
+  options: [["--all", "describe all commands and options, not only the daily ones"]],
+  run: (call, words) => printHelp(buildProgram(call, words[0]), words, call.has("all")),
+};
 
-/** The long options, of any command, that need a value. */
-export const OPTIONS_WITH_VALUE = COMMANDS.flatMap(optionsWithValue);
+/**
+ * The commands by their first word, under their headings in the help. They are functions because
+ * the built program loads a module at its first use.
+ */
+const GROUPS: Readonly<Record<string, Readonly<Record<string, () => CommandSpec>>>> = {
+  "Monitor:": {
+    status: () => STATUS_COMMAND,
+    "is-active": () => IS_ACTIVE_COMMAND,
+    mon: () => MON_COMMAND,
+    metrics: () => METRICS_COMMAND,
+    alert: () => ALERT_COMMAND,
+  },
+  "Change and maintain:": {
+    resource: () => RESOURCE_COMMAND,
+    backend: () => BACKEND_COMMAND,
+    certificate: () => CERTIFICATE_COMMAND,
+    node: () => NODE_COMMAND,
+    config: () => CONFIG_COMMAND,
+    property: () => PROPERTY_COMMAND,
+    constraint: () => CONSTRAINT_COMMAND,
+    tag: () => TAG_COMMAND,
+    cib: () => CIB_COMMAND,
+  },
+  "Set up a pair:": {
+    init: () => INIT_COMMAND,
+    join: () => JOIN_COMMAND,
+    cluster: () => CLUSTER_COMMAND,
+  },
+  "Prevent split brain:": { quorum: () => QUORUM_COMMAND, stonith: () => STONITH_COMMAND },
+  "Check and test:": {
+    doctor: () => DOCTOR_COMMAND,
+    drift: () => DRIFT_COMMAND,
+    verify: () => VERIFY_COMMAND,
+    drill: () => DRILL_COMMAND,
+    simulate: () => SIMULATE_COMMAND,
+  },
+  "Troubleshoot:": {
+    timeline: () => TIMELINE_COMMAND,
+    explain: () => EXPLAIN_COMMAND,
+    report: () => REPORT_COMMAND,
+  },
+  "About lbctl:": { version: () => VERSION_COMMAND, help: () => HELP_COMMAND },
+};
+const FAMILIES = new Map(Object.values(GROUPS).flatMap((group) => Object.entries(group)));
 
-function optionsWithValue({ options = [], commands = [] }: CommandSpec): readonly string[] {
-  const own = withPlan(options).flatMap(([flags]) => /--[\w-]+(?= <)/.exec(flags) ?? []);
-  return [...own, ...commands.flatMap(optionsWithValue)];
+/** True for a long option that needs a value: in the family `first`, or else in any other. */
+export function needsValue(option: string, first = ""): boolean {
+  const flagsIn = ({ options = [], commands = [] }: CommandSpec): readonly string[] => [
+    ...withPlan(options).flatMap(([flags]) => (flags.split(/,? /).includes(option) ? flags : [])),
+    ...commands.flatMap(flagsIn),
+  ];
+  const own = FAMILIES.get(first);
+  const found = own === undefined ? [] : flagsIn(own());
+  const all = found.length > 0 ? found : [...FAMILIES.values()].flatMap((each) => flagsIn(each()));
+  return option.startsWith("--") && all.some((flags) => flags.includes(`${option} <`));
 }
 
 /** Runs one command line, without the program's name, and returns the exit code. */
@@ -120,7 +143,7 @@ export async function runProgram(args: readonly string[], given: Session): Promi
 export function readWords(args: readonly string[]) {
   const { file, others } = takeFile(args);
   refuseElsewhere(others);
-  return { file, words: arrangeWords(modernWords(arrangeFullHelp(others)), OPTIONS_WITH_VALUE) };
+  return { file, words: arrangeWords(modernWords(arrangeFullHelp(others)), needsValue) };
 }
 
 /** Hides the command line's passwords in all messages, because these may end up in logs. */
@@ -172,7 +195,7 @@ export function buildProgram(given: Session, first?: string): Command {
       terminal.out(program.helpInformation().trimEnd());
       throw new CtlError(EXIT.refused);
     });
-  const one = COMMANDS.find(({ name }) => name.split(" ")[0] === first);
+  const one = FAMILIES.get(first ?? "");
   // With a command, a global `-V` would print the version instead of running it: `verify -V`.
   if (one === undefined) {
     program.version(RELEASE, "-V, --version");
@@ -181,10 +204,10 @@ export function buildProgram(given: Session, first?: string): Command {
     program.option("-f <file>", "apply the command to this CIB file instead of the cluster");
   }
   const open = (options: Options) => planningCall(given, options);
-  for (const [heading, specs] of Object.entries(GROUPS)) {
+  for (const [heading, group] of Object.entries(GROUPS)) {
     program.commandsGroup(heading);
-    for (const spec of specs)
-      if (one === undefined || spec === one) addCommand(program, spec, open);
+    for (const family of Object.values(group))
+      if (one === undefined || family === one) addCommand(program, family(), open);
   }
   return program;
 }

@@ -19,10 +19,15 @@ export function compileMessages(protoFolder: string): string {
   };
   const { longs, enums, ...options } = LOADER_OPTIONS;
   const table = types.map((type) => `${JSON.stringify(fullNameOf(type))}: ${nameOf(type)}`);
+  // Each type is made at its first use, because a command needs few of them.
+  const definitions = types.map(
+    (type) => `const ${nameOf(type)} = once(() => (${compileType(type, nameOf)}));`,
+  );
   return `import minimal from "protobufjs/minimal";
 const { Reader, Writer, util } = minimal;
 const OPTIONS = { ...${JSON.stringify(options)}, longs: ${longs.name}, enums: ${enums.name} };
-${types.map((type) => `const ${nameOf(type)} = ${compileType(type, nameOf)};`).join("\n")}
+const once = (make, made) => () => (made ??= make());
+${definitions.join("\n")}
 const TYPES = { ${table.join(", ")} };
 const CALLS = ${JSON.stringify(listCalls(root))};
 
@@ -33,8 +38,8 @@ export function loadMessages() {
       const type = TYPES[typeName];
       if (type === undefined) throw new Error("no such type: " + typeName);
       return {
-        serialize: (message) => Buffer.from(type.encode(type.fromObject(message)).finish()),
-        deserialize: (bytes) => type.toObject(type.decode(bytes), OPTIONS),
+        serialize: (message) => Buffer.from(type().encode(type().fromObject(message)).finish()),
+        deserialize: (bytes) => type().toObject(type().decode(bytes), OPTIONS),
       };
     },
   };
@@ -67,8 +72,9 @@ function compileType(
   };
   const texts = Object.entries(parts).map(([name, code]) => {
     // At run time protobufjs would pass the field types in a list; here they are named directly.
-    const text = String(code).replace(/\btypes\[(\d+)\]/g, (_all, index: string) =>
-      nameOf(type.fieldsArray[Number(index)]?.resolvedType ?? null),
+    const text = String(code).replace(
+      /\btypes\[(\d+)\]/g,
+      (_all, index: string) => `${nameOf(type.fieldsArray[Number(index)]?.resolvedType ?? null)}()`,
     );
     return `${name}: ${text}`;
   });

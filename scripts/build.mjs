@@ -1,5 +1,5 @@
 // Bundles the programs into dist/: each is one CommonJS file that starts faster and takes less
-// memory than its modules, and lbctl a few of them, so that a command reads what it needs alone.
+// memory than its modules, and lbctl is several, so that a command reads only what it needs.
 import {
   cpSync,
   existsSync,
@@ -9,12 +9,12 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build, transform } from "esbuild";
+import { build } from "esbuild";
 import { listHelp } from "../ctl/describe/described-program.ts";
 import { compileMessages } from "../proto/compile-messages.ts";
-import { exportPlainly, loadLazily } from "./load-lazily.ts";
+import { asModule, buildInParts } from "./build-in-parts.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 /** Programs that are read as a whole when they start. */
@@ -53,11 +53,8 @@ const inWhole = await build({
   minifyWhitespace: true,
   lineLimit: 200,
 });
-const inParts = await buildInParts("lbctl", "ctl/main.ts");
-const codeCache = await buildInParts("code-cache", "ctl/code-cache.ts");
-const entry = join(fresh, "lbctl.cjs");
-const loadParts = 'require = require("./code-cache.cjs").loadParts(__dirname, require);\n';
-writeFileSync(entry, `${loadParts}${readFileSync(entry, "utf8")}`);
+const inParts = await buildInParts(options, fresh);
+await buildEntry("lbctl", inParts.main);
 await buildDeployEntry();
 const page = await build({
   absWorkingDir: root,
@@ -73,9 +70,7 @@ const page = await build({
   metafile: true,
 });
 cpSync(join(root, "cockpit/static"), join(fresh, "cockpit"), { recursive: true });
-const inputs = [inWhole, inParts, codeCache, page].flatMap(({ metafile }) =>
-  Object.keys(metafile.inputs),
-);
+const inputs = [inWhole, inParts, page].flatMap(({ metafile }) => Object.keys(metafile.inputs));
 writeFileSync(join(fresh, "bundled.json"), `${JSON.stringify(listBundled(inputs), null, 1)}\n`);
 cpSync(join(root, "packaging/pacemaker-tools"), join(fresh, "attribute-tools"), {
   recursive: true,
@@ -96,16 +91,22 @@ rmSync(former, { recursive: true, force: true });
 async function buildDeployEntry() {
   const { imports } = inWhole.metafile.outputs["dist.new/lb-deploy-code.cjs"];
   const modules = [...new Set(imports.map(({ path }) => path))];
-  const contents = `${modules.map((name) => `import "${name}";`).join("")}
+  // esbuild would drop an `import` of them that is not used.
+  const contents = `${modules.map((name) => `require("${name}");`).join("")}
     import { tuneEngine } from "./agent/shell/engine-settings.ts";
     tuneEngine("deployStart");`;
-  await build({
-    ...options,
-    stdin: { contents, resolveDir: root },
-    outfile: "dist.new/lb-deploy.cjs",
-    treeShaking: true,
-    footer: { js: `${loadParts}require("./lb-deploy-code.cjs");` },
-  });
+  const path = join(fresh, "lb-deploy-code.cjs");
+  writeFileSync(path, `({ main: ${asModule(readFileSync(path, "utf8"))} })`);
+  await buildEntry("lb-deploy", "./lb-deploy-code.cjs#main", contents);
+}
+
+/** The file that Node.js starts: it runs `before`, and then the module `main` of a part. */
+function buildEntry(name, main, before = "") {
+  const contents = `${before}
+    import { loadParts } from "./ctl/code-cache.ts";
+    loadParts(__dirname, require)("${main}");`;
+  const outfile = `dist.new/${name}.cjs`;
+  return build({ ...options, stdin: { contents, resolveDir: root }, outfile });
 }
 
 /** Puts compiled messages in the place of those that are read from the .proto files at each start. */
@@ -152,34 +153,6 @@ function withoutProtoLoader() {
       }));
     },
   };
-}
-
-/**
- * One file for what a program always needs, and one for each part that it imports when it is
- * needed; returns what esbuild says of them. esbuild splits ES modules alone; Node.js loads CommonJS faster.
- */
-async function buildInParts(name, entryPoint) {
-  const { outputFiles, metafile } = await build({
-    ...options,
-    entryPoints: { [name]: entryPoint },
-    outdir: "dist.new",
-    outExtension: { ".js": ".cjs" },
-    format: "esm",
-    splitting: true,
-    chunkNames: `${name}-[hash]`,
-    write: false,
-  });
-  for (const { path, text } of outputFiles) {
-    const { code } = await transform(text, {
-      format: "cjs",
-      platform: "node",
-      target: options.target,
-      supported: { "dynamic-import": false },
-    });
-    const short = await transform(loadLazily(exportPlainly(code)), { minifyWhitespace: true });
-    writeFileSync(join(fresh, basename(path)), short.code);
-  }
-  return { metafile };
 }
 
 /** The npm packages that the programs have parts of, with their licences: packages name them. */

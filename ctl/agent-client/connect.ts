@@ -241,6 +241,7 @@ class Calls {
     this.#api = loadApiDefinition();
     this.#open = (options = {}) =>
       new Client(`unix:${socketPath}`, credentials.createInsecure(), {
+        "grpc.enable_channelz": 0,
         "grpc.max_receive_message_length": REPLY_BYTES_MAX,
         ...options,
       });

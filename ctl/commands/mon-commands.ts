@@ -63,7 +63,7 @@ async function runMon(call: Call): Promise<void> {
   if (isLine) return showLine(call, isRated);
   if (isOnce) {
     return call.withAgent(async (agent) => {
-      const [shown, status] = [await readOptions(agent), await agent.getStatus()];
+      const [shown, status] = await Promise.all([readOptions(agent), agent.getStatus()]);
       call.show(status, (facts) => renderMon(facts, shown));
     });
   }

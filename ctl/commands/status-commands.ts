@@ -1,4 +1,4 @@
-/** `lbctl status`, `config`, `quorum`: commands that show the cluster. */
+/** `lbctl status`: the cluster as this node sees it. */
 
 import { existsSync } from "node:fs";
 import { parseDuration } from "../../agent/core/configuration/index.ts";
@@ -8,15 +8,13 @@ import { CtlError, EXIT, isUnreachable, NoAccessError, refused } from "../ctl-er
 import {
   hasCluster,
   parseConfigText,
-  readClusterConfig,
   readClusterTexts,
   requireAuthkeys,
 } from "../host/cluster-texts.ts";
 import { optionalWord } from "../parse/parse-values.ts";
 import { PROGRAM } from "../program-name.ts";
-import { renderConfig } from "../render/configuration/render-config.ts";
 import { backendsSection } from "../render/render-backends.ts";
-import { renderQuorum, renderQuorumConfig } from "../render/status/render-quorum.ts";
+import { renderQuorum } from "../render/status/render-quorum.ts";
 import {
   type DaemonState,
   renderBrief,
@@ -29,17 +27,7 @@ import { judgeStatus } from "../render/status/render-verdict.ts";
 import type { Session } from "../session.ts";
 import { readKnown } from "./backends/read-backends.ts";
 import type { Call, Render } from "./call.ts";
-import { CONFLICT_COMMAND } from "./cluster/conflict-commands.ts";
-import { DEVICE_COMMAND } from "./cluster/device-commands.ts";
-import {
-  type CommandSpec,
-  FORMAT,
-  IGNORED_FORCE,
-  type Run,
-  SHOW_SECRETS,
-  WAIT,
-} from "./command-kit.ts";
-import { HISTORY_COMMANDS } from "./configuration/history-commands.ts";
+import { type CommandSpec, FORMAT, type Run } from "./command-kit.ts";
 import { followStatus, parseWait, waitUntilStable } from "./wait-until-stable.ts";
 
 const UNIT_LINK = "/etc/systemd/system/multi-user.target.wants/lb-agent.service";
@@ -156,75 +144,4 @@ async function findFileProblems({ paths }: Session): Promise<readonly string[]> 
   } catch (error) {
     return error instanceof CtlError ? error.lines : [];
   }
-}
-
-export const QUORUM_COMMAND: CommandSpec = {
-  name: "quorum",
-  summary: "show votes, manage the witness, or continue without the other node",
-  options: [FORMAT],
-  run: showPart(renderQuorum),
-  commands: [
-    {
-      name: "status",
-      summary: "show votes and members",
-      options: [FORMAT],
-      run: showPart(renderQuorum),
-    },
-    {
-      name: "config",
-      summary: "show the quorum settings in this host's cluster.yaml",
-      options: [FORMAT],
-      run: async (call) => {
-        const { quorum: votes, witness } = await readClusterConfig(call.paths.etc);
-        const facts = witness === undefined ? votes : { ...votes, witness };
-        call.show(facts, renderQuorumConfig);
-      },
-    },
-    DEVICE_COMMAND,
-    {
-      name: "unblock",
-      summary:
-        "continue without a node that you know is off; do not wait for it, or for the witness",
-      options: [IGNORED_FORCE, WAIT],
-      run: unblock,
-    },
-  ],
-};
-
-function unblock(call: Call): Promise<void> {
-  return call.withAgent((agent) =>
-    call.doAndWait(agent, async () => {
-      const { nodes } = await agent.getStatus();
-      if (nodes.every(({ isOnline }) => isOnline) && !call.isPlanned()) {
-        return call.terminal.out("Nothing was waiting: both nodes are online");
-      }
-      call.printNotes(await agent.runCommand({ kind: "unblockQuorum" }));
-      call.terminal.out("Waiting for nodes canceled");
-    }),
-  );
-}
-
-export const CONFIG_COMMAND: CommandSpec = {
-  name: "config",
-  summary: "show, back up or restore the whole configuration",
-  options: [SHOW_SECRETS, FORMAT],
-  run: showConfig,
-  commands: [
-    {
-      name: "show",
-      summary: "the same as lbctl config",
-      options: [SHOW_SECRETS, FORMAT],
-      run: showConfig,
-    },
-    ...HISTORY_COMMANDS,
-    CONFLICT_COMMAND,
-  ],
-};
-
-function showConfig(call: Call): Promise<void> {
-  return call.withAgent(async (agent) => {
-    const [status, cib] = await Promise.all([agent.getStatus(), agent.getCib()]);
-    const { clusterName, release } = status;
-    await call.showParameters({ clusterName, release, ...cib }, (all) => renderConfig(all, status));
-  });
 }

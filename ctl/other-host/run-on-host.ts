@@ -11,7 +11,7 @@ import { refused, systemCode, unreachable } from "../ctl-error.ts";
 import { wordsOf } from "../help/help-layout.ts";
 import { runToEnd } from "../host/own-process.ts";
 import { arrangeWords, modernWords, takeFile, unguard } from "../parse/old-words.ts";
-import { buildProgram, OPTIONS_WITH_VALUE, report } from "../program.ts";
+import { buildProgram, needsValue, report } from "../program.ts";
 import type { Session } from "../session.ts";
 
 /** Options and words of the help that stand for a file or a folder of this host. */
@@ -62,7 +62,7 @@ function refuseFiles(program: Command, { host, words }: ThereLine): void {
   if (changed !== undefined) {
     throw refused(`-f ${changed}: would be a file on ${host}; run the command there`);
   }
-  const arranged = arrangeWords(modernWords(words), OPTIONS_WITH_VALUE);
+  const arranged = arrangeWords(modernWords(words), needsValue);
   const firstOption = arranged.findIndex((word) => word.startsWith("-") && word !== "-");
   const [given, options] =
     firstOption === -1

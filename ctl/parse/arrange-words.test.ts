@@ -17,7 +17,10 @@ suite("order of words and options", () => {
   for (const [line, expected] of rows) {
     test(line, () => {
       const words = typeof expected === "string" ? expected.split(" ") : expected;
-      assert.deepEqual(arrangeWords(line.split(" "), ["--group"]), words);
+      assert.deepEqual(
+        arrangeWords(line.split(" "), (option) => option === "--group"),
+        words,
+      );
     });
   }
 
@@ -26,7 +29,7 @@ suite("order of words and options", () => {
     test(`${score} is a word, not an option`, () => {
       const [, , , guarded = "", option] = arrangeWords(
         ["a", "b", "c", score, "--force"],
-        ["--group"],
+        (option) => option === "--group",
       );
       assert.equal(guarded.startsWith("-"), false);
       assert.equal(unguard(guarded), score);
@@ -35,13 +38,16 @@ suite("order of words and options", () => {
   }
 
   test("everything after -- is a word", () => {
-    const arranged = arrangeWords(["resource", "create", "--force", "--", "x", "--y"], ["--group"]);
+    const arranged = arrangeWords(
+      ["resource", "create", "--force", "--", "x", "--y"],
+      (option) => option === "--group",
+    );
     assert.deepEqual(arranged.map(unguard), ["resource", "create", "x", "--y", "--force"]);
   });
 
   test("an option with several values takes each word that has their form", () => {
     const line = "cluster import --addr a=192.0.2.1 b=192.0.2.2 cib.xml";
-    const arranged = arrangeWords(line.split(" "), ["--addr"]).join(" ");
+    const arranged = arrangeWords(line.split(" "), (option) => option === "--addr").join(" ");
     assert.equal(arranged, "cluster import cib.xml --addr=a=192.0.2.1 --addr=b=192.0.2.2");
   });
 });

@@ -273,10 +273,13 @@ const FURTHER_VALUES: ReadonlyMap<string, RegExp> = new Map([
 const NEGATIVE = /^-(?:\d|INFINITY$)/i;
 
 /**
- * The arguments with all words first, then all options. Words like -INFINITY are guarded. Options
- * in `withValue` take the next word when it is not given with `=`.
+ * The arguments with all words first, then all options. Words like -INFINITY are guarded. An option
+ * that needs a value takes the next word when it is not given with `=`.
  */
-export function arrangeWords(args: readonly string[], withValue: readonly string[]): string[] {
+export function arrangeWords(
+  args: readonly string[],
+  needsValue: (option: string, family?: string) => boolean,
+): string[] {
   const words: string[] = [];
   const options: string[] = [];
   const isMonitor = args.find((arg) => !arg.startsWith("-")) === "mon";
@@ -297,7 +300,7 @@ export function arrangeWords(args: readonly string[], withValue: readonly string
       );
     }
     options.push(arg);
-    if (next !== undefined && (withValue.includes(arg) || isFlagValue(arg, next))) {
+    if (next !== undefined && (needsValue(arg, args[0]) || isFlagValue(arg, next))) {
       // One argument, so that a value that begins with `-` stays a value.
       options[options.length - 1] = `${arg}=${next}`;
       index += 1;

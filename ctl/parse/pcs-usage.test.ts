@@ -86,6 +86,13 @@ suite("the usage of pcs", () => {
     assert.equal(words.join(" "), expected);
   });
 
+  test("a flag takes no value because another family has an option of its name", () => {
+    const arranged = (line: string): string => readWords(wordsOf(line)).words.join(" ");
+    assert.equal(arranged("cib export --config --format xml"), "cib export --config --format=xml");
+    assert.equal(arranged("init --config /a.conf 192.0.2.1"), "init 192.0.2.1 --config=/a.conf");
+    assert.equal(arranged("--output-format json status"), "status --output-format=json");
+  });
+
   test("a status for one node leaves out what runs on the other", async () => {
     const idsOn = async (node: string) => {
       const line = `resource status t a node=${node} --output-format json`;

@@ -116,9 +116,6 @@ function endOfCommand(words: readonly string[], start: number): number {
   return words.length;
 }
 
-// East Asian scripts, their punctuation and full-width forms, and emoji.
-const WIDE = /[\p{sc=Han}\p{sc=Hangul}\p{sc=Hira}\p{sc=Kana}\p{EPres}\u3000-\u303e\uff01-\uff60]/u;
-const WITHOUT_WIDTH = /[\p{Mn}\p{Me}\p{Cf}]/u;
 const TAB_COLUMNS = 8;
 
 /** The columns that a line takes on a screen. */
@@ -133,6 +130,10 @@ export function columnsOf(line: string): number {
 
 /** The columns of one character: two, one or none. */
 export function widthOf(character: string): number {
-  if (WITHOUT_WIDTH.test(character)) return 0;
-  return WIDE.test(character) ? 2 : 1;
+  // The classes of Unicode take milliseconds to prepare, so they stand here and not at the top.
+  if (/^[ -~]$/.test(character)) return 1;
+  if (/[\p{Mn}\p{Me}\p{Cf}]/u.test(character)) return 0;
+  // East Asian scripts, their punctuation and full-width forms, and emoji.
+  const wide = /[\p{sc=Han}\p{sc=Hang}\p{sc=Hira}\p{sc=Kana}\p{EPres}\u3000-\u303e\uff01-\uff60]/u;
+  return wide.test(character) ? 2 : 1;
 }

@@ -38,7 +38,7 @@ suite("programs of a checkout", () => {
     for (const name of PROGRAMS) {
       assert.ok(paths.includes(`bin/${name}`) && paths.includes(`dist/${name}.cjs`), name);
     }
-    assert.ok(paths.includes("dist/code-cache.cjs"));
+    assert.ok(paths.some((path) => path.startsWith("dist/lbctl-start-")));
     assert.ok(paths.includes("proto/lbcluster/v1/agent.proto"));
   });
 });

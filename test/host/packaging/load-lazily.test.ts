@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { transform } from "esbuild";
 import { suite, test } from "mocha";
-import { exportPlainly, loadLazily } from "../../../scripts/load-lazily.ts";
+import { exportPlainly, LAZILY, loadLazily } from "../../../scripts/load-lazily.ts";
 
 /** A part that others import from. */
 const KIT = `
@@ -69,7 +69,7 @@ const load = async (text: string) => {
     return path === "./lbctl-KIT.cjs" ? run(kit) : ofNode(path);
   };
   const part = await transform(loadLazily(await toCommonJs(text)), { minifyWhitespace: true });
-  const made = run(part.code);
+  const made = run(`${LAZILY}${part.code}`);
   const { use } = made;
   assert.ok(typeof use === "function");
   return { loaded, made, use };
