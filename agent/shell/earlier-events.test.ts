@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { exampleEvents } from "../../test/support/agent/example-events.ts";
 import type { ApiReply, ApiRequest } from "../core/model/index.ts";
+import { packResult } from "../wire/index.ts";
 import { fetchEarlierEvents, tellPeerEvents } from "./earlier-events.ts";
 import { Journal } from "./journal.ts";
 
@@ -33,7 +34,7 @@ suite("the events of a host that was replaced", () => {
       if (request.kind !== "query" || request.query.kind !== "peerEvents" || left-- === 0)
         return { kind: "failed", text: "ip1 was lost" };
       const lines = await tellPeerEvents(there, "ip2", request.query.after);
-      return { kind: "answered", answerJson: JSON.stringify(lines) };
+      return packResult({ kind: "found", json: JSON.stringify(lines) });
     };
     const isDone = await fetchEarlierEvents(here, {
       node: "ip2",

@@ -7,7 +7,7 @@ import {
   type NodeName,
   parseAnswer,
 } from "../core/model/index.ts";
-import { decodeEvent } from "../wire/index.ts";
+import { decodeEvent, unpackAnswer } from "../wire/index.ts";
 import { EVENTS_AT_ONCE, type Journal, linesOf } from "./journal.ts";
 
 /** Answers the query `peerEvents`. */
@@ -31,7 +31,8 @@ export async function fetchEarlierEvents(journal: Journal, source: EarlierSource
   if (first === undefined) return false;
   return journal.prepend(async (after) => {
     const reply = await ask({ kind: "query", node: peer, query: { kind: "peerEvents", after } });
-    const lines = reply.kind === "answered" ? parseAnswer("peerEvents", reply.answerJson) : null;
+    const result = reply.kind === "answered" ? unpackAnswer(reply.packedJson) : null;
+    const lines = result?.kind === "found" ? parseAnswer("peerEvents", result.json) : null;
     if (lines === null) return null;
     return lines.value.flatMap((line): readonly ClusterEvent[] => {
       const event = decodeEvent(line);
