@@ -4,13 +4,27 @@ import { createHash } from "node:crypto";
 import { lstatSync, readFileSync } from "node:fs";
 import { execaSync } from "execa";
 import { isDebian } from "./host-checks/read-files.ts";
+import { keptForLook } from "./in-rounds.ts";
 
 const ARGUMENTS_MAX = 500;
 const QUERY_MAX_MS = 60_000;
 const OUTPUT_BYTES_MAX = 64_000_000;
 
+/** Each query reads the whole database of dpkg. "": the path has no package. */
+const knownOwners = keptForLook<string>();
+const knownEdits = keptForLook<readonly string[]>();
+
 /** The package of each path that has one. */
 export function findPackages(paths: readonly string[]): Record<string, string> {
+  const known = knownOwners();
+  const unknown = paths.filter((path) => !known.has(path));
+  const found = queryPackages(unknown);
+  for (const path of unknown) known.set(path, found[path] ?? "");
+  const owners = paths.map((path) => [path, known.get(path) ?? ""] as const);
+  return Object.fromEntries(owners.filter(([, name]) => name !== ""));
+}
+
+function queryPackages(paths: readonly string[]): Record<string, string> {
   const options = {
     env: { LC_ALL: "C" },
     reject: false,
@@ -41,6 +55,12 @@ export function findPackages(paths: readonly string[]): Record<string, string> {
 /** The files of these packages whose content is no longer the packaged one. */
 export function findEdited(packages: readonly string[]): readonly string[] {
   if (packages.length === 0) return [];
+  const edited = knownEdits().get(packages.join()) ?? verifyPackages(packages);
+  knownEdits().set(packages.join(), edited);
+  return edited;
+}
+
+function verifyPackages(packages: readonly string[]): readonly string[] {
   const options = { env: { LC_ALL: "C" }, reject: false, timeout: QUERY_MAX_MS };
   const words = ["--verify", ...(isDebian() ? [] : ["--nodeps", "--noscripts"]), ...packages];
   // rpm fails for any edit. A missed one shows when the sites of both hosts are compared.

@@ -1,5 +1,7 @@
 /** Many addresses that move at once share their commands and their readings of the kernel. */
+
 import { setTimeout as sleep } from "node:timers/promises";
+import { rememberFor } from "../base/index.ts";
 
 /** After a round of more queries than this, further ones are on their way: they get some time. */
 const FEW_MAX = 3;
@@ -41,4 +43,22 @@ export function oncePerTurn<Key, Value>(read: (key: Key) => Value): (key: Key) =
     known.set(key, found);
     return found.value;
   };
+}
+
+let look: object | null = null;
+
+/** Does work that changes nothing on the host, and so may use each answer of the host again. */
+export async function inOneLook<Result>(work: () => Promise<Result>): Promise<Result> {
+  look = {};
+  try {
+    return await work();
+  } finally {
+    look = null;
+  }
+}
+
+/** Returns the way to a map that lasts until `inOneLook` ends. Outside of that it is always new. */
+export function keptForLook<Value>(): () => Map<string, Value> {
+  const mapOf = rememberFor(() => new Map<string, Value>());
+  return () => mapOf(look ?? {});
 }

@@ -34,14 +34,14 @@ export interface CheckedSites {
 }
 
 /**
- * Asks `lb-deploy`, which only root may do. `drift` says which host has changed. It is left out
+ * Asks `lb-deploy`, which only root may do. `readDrift` says which host has changed. It is left out
  * while a host is set up, when the one that serves is the source.
  */
 export async function checkSites(
   paths: Paths,
   servers: readonly { readonly id: string; readonly name: string }[],
   compares: NonNullable<DeployRequest["compares"]>,
-  drift?: DriftStatus,
+  readDrift?: () => Promise<DriftStatus>,
 ): Promise<CheckedSites> {
   const findings: Finding[] = [];
   const untried: string[] = [];
@@ -54,6 +54,7 @@ export async function checkSites(
     if (typeof result === "string") untried.push(`${start} ${result}`);
     else {
       const { withheld = [] } = result;
+      const drift = await readDrift?.();
       if (withheld.length > 0) untried.push(renderWithheld(result));
       else if (result.pageCount === 0) untried.push(`${start} ${explainUnasked(result)}`);
       findings.push(
@@ -69,7 +70,7 @@ export async function checkSites(
   return { findings, untried };
 }
 
-/** Has `lb-deploy` start on both hosts, so that it is ready when it is needed. */
+/** Has `lb-deploy` start on the hosts that are online, so that it is ready when it is needed. */
 export function wakeDeployer(paths: Paths, servers: readonly { readonly id: string }[]): void {
   for (const { id } of servers) void askDeployer(paths, { kind: "list", resource: id, ...UNUSED });
 }

@@ -54,14 +54,16 @@ export interface ExaminedHost {
 /** Examines this host; changes nothing. */
 export async function examineHost(plan: HostPlan): Promise<ExaminedHost> {
   const { addresses, links, digest, tunnelled } = plan;
-  const [facts, owners, tested] = await Promise.all([
-    readDoctorFacts(plan.statusUrls),
-    addresses.length > 0 || plan.hasAddress === true ? askOwners(addresses) : checkNetwork(links),
-    checkMechanisms(hostname(), tunnelled.length > 0 ? ["tunnel"] : []),
-  ]);
   const locals = links.map(({ local }) => local);
-  const nics = listLinkNics(facts, locals);
-  const closed = await examineFirewall(facts.name, nics, plan);
+  // The self-test takes longest, so it starts first.
+  const [tested, { facts, nics, closed }, owners] = await Promise.all([
+    checkMechanisms(hostname(), tunnelled.length > 0 ? ["tunnel"] : []),
+    readDoctorFacts(plan.statusUrls).then(async (facts) => {
+      const nics = listLinkNics(facts, locals);
+      return { facts, nics, closed: await examineFirewall(facts.name, nics, plan) };
+    }),
+    addresses.length > 0 || plan.hasAddress === true ? askOwners(addresses) : checkNetwork(links),
+  ]);
   const isActive = (unit: string): boolean => isUnitActive(`${unit}.service`);
   const ofHost = checkHost(
     digest === undefined ? facts : inCluster(facts, plan.agentTypes, isActive),

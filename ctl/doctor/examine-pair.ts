@@ -68,11 +68,15 @@ export async function examineByMeeting(
   };
 }
 
-/** Asks the agents, which measure links, stalls and clocks all the time. */
+/**
+ * Asks the agents, which measure links, stalls and clocks all the time. `asked`: the result of
+ * `askPeer`, if that has been called already.
+ */
 export async function examineByAgent(
   agent: Asked,
   own: AccessReport,
   listed: "every code" | "causes" = "every code",
+  asked?: AccessReport | string,
 ): Promise<Beside> {
   const status = await agent.getStatus();
   const peer = status.nodes.find(({ name }) => name !== status.localNode);
@@ -85,7 +89,7 @@ export async function examineByAgent(
   const nothingMeasured = { hosts: [status.localNode], ways: [], roundTrips: [] };
   const beside = { ...nothingMeasured, findings: found, ...judgeProtection(status) };
   if (peer === undefined || !peer.isOnline) return beside;
-  const report = await askPeer(agent, peer.name);
+  const report = asked ?? (await askPeer(agent, peer.name));
   if (typeof report === "string") {
     const text = `${peer.name} could not be examined: ${report}`;
     const silent = doctorFinding("peer-silent", { text, fix: "run lbctl doctor there" });

@@ -17,6 +17,7 @@ import { digestText, JOIN_HOLD, oneLine } from "../../base/index.ts";
 import { readText, statOf } from "../../linux/host-checks/index.ts";
 import { readStoredList } from "../../site/inventory/index.ts";
 import { CtlError, failed, orError } from "../ctl-error.ts";
+import { wakeDeployer } from "../doctor/check-sites.ts";
 import { hasSystemd, isUnitActive } from "../host/agent-process.ts";
 import {
   hasCluster,
@@ -26,9 +27,17 @@ import {
 } from "../host/cluster-texts.ts";
 import { startNode } from "../host/own-process.ts";
 import type { Paths } from "../paths.ts";
-import type { Session } from "../session.ts";
+import { openSession, type Session } from "../session.ts";
 import { shareCertbot } from "./adopt-certbot.ts";
-import { findClaim, isAlone, until, untilStatus, WAIT_MAX_MS, withClaim } from "./carry-out.ts";
+import {
+  findClaim,
+  GLANCE_MS,
+  isAlone,
+  until,
+  untilStatus,
+  WAIT_MAX_MS,
+  withClaim,
+} from "./carry-out.ts";
 import { ownArguments, runStep } from "./change-record.ts";
 import {
   bindSocket,
@@ -96,7 +105,7 @@ export async function startWaiting(paths: Paths): Promise<void> {
     await orError(runStep(command("systemctl", "stop", UNIT)));
     await runStep(command("systemd-run", ...options, ...again, node, ...words));
   } else startNode(words, { cwd: "/" });
-  if (await until(() => isWaiting(paths), WAIT_MAX_MS)) return;
+  if (await until(() => isWaiting(paths), WAIT_MAX_MS, GLANCE_MS)) return;
   throw failed(`the wait for the other host has not begun; look at: journalctl --unit ${UNIT}`);
 }
 
@@ -145,17 +154,20 @@ async function openCalls(session: Session) {
     for (const port of [config.port, config.port + 1]) socket.send(packet, port, peer, () => {});
   };
   let answer: PeerAnswer | null = null;
+  let wake = (): void => {};
   socket.on("message", (packet) => {
     const greeting = openGreeting(packet, keyHex);
     if (greeting?.kind !== "answer" || greeting.call !== state.id) return;
     if (greeting.isDone) quietUntilMs = performance.now() + QUIET_MS;
     else answer = greeting;
+    if (greeting.id !== state.heard) wake();
   });
   const callFor = async (ms: number): Promise<void> => {
     for (let spentMs = 0; spentMs < ms; spentMs += CALL_EVERY_MS) {
       if (answer !== null && answer.id !== state.prepared) {
         const { id, name, access } = answer;
         state.heard = id;
+        call();
         const calling = setInterval(call, CALL_EVERY_MS);
         const error = await orError(prepare(session, name, access)).finally(() =>
           clearInterval(calling),
@@ -167,7 +179,10 @@ async function openCalls(session: Session) {
       }
       if (isPeerExpected()) return sleep(EXPECTING_MS);
       call();
-      await sleep(CALL_EVERY_MS);
+      await new Promise<void>((resolve) => {
+        wake = resolve;
+        setTimeout(resolve, CALL_EVERY_MS);
+      });
     }
   };
   return { callFor, isPeerExpected, close: () => socket.close() };
@@ -206,6 +221,7 @@ async function prepare(session: Session, hostName: string, access?: string): Pro
     const nodes = others.map((one) => (one.name === provisional ? { ...one, name } : one));
     await agent.apply([{ kind: "replaceConfiguration", cib: { ...now, nodes } }]);
   });
+  wakeDeployer(paths, listServers(cib));
 }
 
 /** Deploys the files when the peer asks for them. True once the pair is whole. */
@@ -301,7 +317,8 @@ export function readAttributes({ nodes, localNode }: ClusterStatus) {
 /** "" removes the attribute. */
 export async function tellPeer(session: Session, { localNode }: ClusterStatus, text: string) {
   const values = { [JOIN_ATTRIBUTE]: text };
-  await session.withAgent((agent) =>
+  // This attribute moves nothing, so it needs no forecast, which would run the scheduler.
+  await openSession(session.terminal).withAgent((agent) =>
     agent.runCommand({ kind: "setTransientAttributes", node: localNode, values }),
   );
 }

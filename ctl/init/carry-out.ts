@@ -20,6 +20,8 @@ import type { InitStep, Note, ServerState } from "./plan-steps.ts";
 const PIPE_COLUMNS = 100;
 /** A long wait asks less often, because the status of a large site costs the agent time. */
 const [POLL_MS, POLL_MAX_MS, POLL_SHARE] = [100, 1000, 0.03];
+/** For a condition that asks no other process. */
+export const GLANCE_MS = 10;
 /** Longest wait for a server that was reloaded, and for what the cluster does by itself. */
 const RELOAD_MAX_MS = 20_000;
 export const WAIT_MAX_MS = 120_000;
@@ -124,13 +126,17 @@ async function perform(session: Session, { run, awaits }: InitStep): Promise<voi
   if (!(await until(serves, RELOAD_MAX_MS))) throw failed(problem);
 }
 
-/** False if the condition has not held within the time. */
-export async function until(holds: () => boolean | Promise<boolean>, limitMs: number) {
+/** False if the condition has not held within the time. `pollMs`: the shortest pause. */
+export async function until(
+  holds: () => boolean | Promise<boolean>,
+  limitMs: number,
+  pollMs = POLL_MS,
+) {
   const beganAtMs = performance.now();
   while (!(await holds())) {
     const waitedMs = performance.now() - beganAtMs;
     if (waitedMs > limitMs) return false;
-    await sleep(Math.min(POLL_MAX_MS, Math.max(POLL_MS, waitedMs * POLL_SHARE)));
+    await sleep(Math.min(POLL_MAX_MS, Math.max(pollMs, waitedMs * POLL_SHARE)));
   }
   return true;
 }

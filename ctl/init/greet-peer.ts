@@ -21,7 +21,7 @@ import {
 import { addressFamily, codeOf, isSameAddress, parseJson } from "../../base/index.ts";
 import { failed } from "../ctl-error.ts";
 import type { PeerLink } from "../doctor/find-ways.ts";
-import { until } from "./carry-out.ts";
+import { GLANCE_MS, until } from "./carry-out.ts";
 
 const SEAL_BYTES = 32;
 export const CALL_EVERY_MS = 250;
@@ -153,14 +153,14 @@ export async function answerFirstHost(
         if (called.size === 2) void answer(socket, false);
       });
     }
-    const isCalled = await until(() => called.size === 2, SILENCE_MAX_MS);
-    if (!isCalled || !(await until(() => seen.last?.heard === id, 3 * SILENCE_MAX_MS))) {
+    const isCalled = await until(() => called.size === 2, SILENCE_MAX_MS, GLANCE_MS);
+    if (!isCalled || !(await until(() => seen.last?.heard === id, 3 * SILENCE_MAX_MS, GLANCE_MS))) {
       const refusal = await askForRefusal(link.peer, port);
       const heard = { called: [...called], hasPackets: seen.hasPackets, refusal };
       throw failed(explainSilence(joining, heard));
     }
     await meanwhile();
-    await until(() => seen.last?.prepared === id, PREPARING_MAX_MS);
+    await until(() => seen.last?.prepared === id, PREPARING_MAX_MS, GLANCE_MS);
     const { last } = seen;
     if (last?.prepared !== id) throw failed(notWaiting(joining.first));
     if (last.problem !== "") throw failed(`on ${joining.first}: ${last.problem}`);

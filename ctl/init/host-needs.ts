@@ -31,12 +31,7 @@ import {
   listTooLarge,
   withoutPackaged,
 } from "../../site/inventory/choose-files.ts";
-import {
-  COPIED_MAX,
-  type InventoryItem,
-  SEED_MAX,
-  takeInventory,
-} from "../../site/inventory/index.ts";
+import { COPIED_MAX, type InventoryItem, SEED_MAX } from "../../site/inventory/index.ts";
 import { databaseOf } from "../../site/plan/by-products.ts";
 import { commandLine } from "../command-line.ts";
 import type { PeerLink } from "../doctor/find-ways.ts";
@@ -44,7 +39,7 @@ import type { Paths } from "../paths.ts";
 import { describeApplications, listNeeded, noteUncovered } from "./application-needs.ts";
 import { describeNames, type OtherHost, planNames } from "./backend-names.ts";
 import { readUnit } from "./find-units.ts";
-import { type FoundServer, type NamedServer, readServer } from "./look-at-servers.ts";
+import { type FoundServer, inventoryOf, type NamedServer, readServer } from "./look-at-servers.ts";
 import { noteSources } from "./note-sources.ts";
 import { findOwnLines, isForClients } from "./own-lines.ts";
 import { command, type InitStep, type Note } from "./plan-steps.ts";
@@ -191,7 +186,7 @@ function listVariables(found: FoundServer) {
 
 /** The files and folders that a new host gets, for their owners. */
 function listCopied({ source }: FoundServer): readonly string[] {
-  const { items, scope } = takeInventory(source);
+  const { items, scope } = inventoryOf(source);
   const tops = items.filter(
     (one) => one.notCopied === null || (scope.data.includes(one.path) && isSeeded(one)),
   );
@@ -214,7 +209,7 @@ function isSeeded({ files, bytes, isPastLimit, data }: InventoryItem): boolean {
 }
 
 function noteLeftOut({ source }: FoundServer, peer: string): readonly Note[] {
-  const { items, scope } = takeInventory(source);
+  const { items, scope } = inventoryOf(source);
   const having = (holds: (item: InventoryItem) => boolean): readonly string[] =>
     items
       .filter((one) => !one.isMissing && one.form !== "link" && holds(one))

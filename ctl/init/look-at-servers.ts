@@ -9,6 +9,7 @@ import {
   isSameAddress,
   isWithin,
   OCF_STATUS,
+  rememberFor,
   type ServedParts,
   serverNamed,
 } from "../../base/index.ts";
@@ -23,6 +24,7 @@ import {
   readUnitState,
   unitOfProcess,
 } from "../../linux/host-checks/index.ts";
+import { keptForLook } from "../../linux/in-rounds.ts";
 import { findServerAgent } from "../../resource-agents/index.ts";
 import {
   listApplications,
@@ -143,6 +145,9 @@ export async function describeNew(given: NamedServer, request: ServerRequest, pa
   const isAsked = port === null && pid !== 0;
   const failing = isAsked ? await explainFailing(plain, paths) : "";
   if (failing !== "") throw refused(`${name} runs, and does not answer: ${failing}`);
+  // One query for the paths whose packages the plan will ask for.
+  const used = pathsOf(found.source.paths ?? [], "root", "guessed").filter(existsSync);
+  if (unit === null) findPackages([findProgram(name, known) ?? [], found.modules, used].flat());
   const chosen = chooseIncluded(found.source, request.includes);
   const isCovered = (path: string) => chosen.some((top) => isWithin(path, resolve(top)));
   const included = [...chosen, ...(unit?.ownFiles ?? []).filter((path) => !isCovered(path))];
@@ -209,20 +214,41 @@ function isRedHatLayout(): boolean {
   return findProgram("httpd") !== "/usr/sbin/apache2";
 }
 
-export type FoundServer = Awaited<ReturnType<typeof readServer>>;
+export type FoundServer = Awaited<ReturnType<typeof readAnew>>;
+
+const knownServers = keptForLook<Promise<FoundServer>>();
 
 /** The facts of a configuration, as the agent of its server reads them. */
-export async function readServer(server: NamedServer, paths: Paths) {
+export function readServer(server: NamedServer, paths: Paths): Promise<FoundServer> {
+  const key = JSON.stringify([server.id, server.name, server.parameters]);
+  const found = knownServers().get(key) ?? readAnew(server, paths);
+  knownServers().set(key, found);
+  return found;
+}
+
+/** The files of a server that was read. They are listed once for each reading. */
+export const inventoryOf = rememberFor((source: SiteSource) => takeInventory(source));
+
+/** The part of `readServer` about paths; `named` are the files that the server loads. */
+async function readSource(server: NamedServer, paths: Paths) {
   const { agent, context } = open(server, paths);
   const options = { ignored: [], contentRoots: listAdoptedRoots(paths.lib, server.id) };
   const source = (await describeSite(agent, context, options)) ?? NO_SITE;
-  const named = pathsOf(source.paths ?? [], ...LOADED_ROLES).filter(existsSync);
+  return { source, named: pathsOf(source.paths ?? [], ...LOADED_ROLES).filter(existsSync) };
+}
+
+/** The part of `readServer` about listeners and backends. */
+async function readServed(server: NamedServer, paths: Paths): Promise<ServedParts> {
+  const { agent, context } = open(server, paths);
+  return (await agent.describeServed?.(context)) ?? { listeners: [], groups: [] };
+}
+
+async function readAnew(server: NamedServer, paths: Paths) {
+  const { agent, context } = open(server, paths);
+  const { source, named } = await readSource(server, paths);
   const described = await agent.describeFiles?.(context);
   const needs = (await described?.readNeeds()) ?? null;
-  const served: ServedParts = (await agent.describeServed?.(context)) ?? {
-    listeners: [],
-    groups: [],
-  };
+  const served = await readServed(server, paths);
   const { listeners, udpListeners = [], groups } = served;
   const addressesOf = await locateBackends(served, [hostname()]);
   const folders = foldersOf(server);
@@ -251,13 +277,20 @@ export async function readServer(server: NamedServer, paths: Paths) {
 
 /** False if nothing in the servers' files can make them treat an address of this host apart. */
 export async function namesAddress(servers: readonly NamedServer[], ip: string, paths: Paths) {
-  const all = await Promise.all(servers.map((one) => readServer(one, paths)));
+  const all = await Promise.all(
+    servers.map(async (one) => ({
+      ...(await readSource(one, paths)),
+      ...(await readServed(one, paths)),
+    })),
+  );
   // httpd also takes a host name for an address, in a virtual host that is no listener.
   const byName = /^[ \t]*<VirtualHost[ \t]+"?[a-z]/im;
   return all.some(
-    ({ listeners, mainFiles, named }) =>
+    ({ listeners, source, named }) =>
       listeners.some((one) => isForClients(one) && !["*", "0.0.0.0", "::"].includes(one.host)) ||
-      [...mainFiles, ...named].map(readText).some((text) => text.includes(ip) || byName.test(text)),
+      [...source.configs, ...named]
+        .map(readText)
+        .some((text) => text.includes(ip) || byName.test(text)),
   );
 }
 
@@ -321,7 +354,7 @@ export async function listTouched(server: NamedServer, paths: Paths) {
   const { agent, context } = open(server, paths);
   const loaded = await agent.describeLoaded?.(context);
   if (!loaded) return [];
-  const touched = (await readServer(server, paths)).named.filter((one) => isTouched(loaded, one));
+  const touched = (await readSource(server, paths)).named.filter((one) => isTouched(loaded, one));
   return touched.map((path) => ({ path, isReloaded: !loaded.readAtStart.includes(path) }));
 }
 
@@ -371,13 +404,13 @@ export async function listClientPorts(
   ips: readonly string[],
   paths: Paths,
 ): Promise<readonly string[]> {
-  const all = await Promise.all(servers.map((one) => readServer(one, paths)));
+  const all = await Promise.all(servers.map((one) => readServed(one, paths)));
   const nameEach = (listeners: readonly { port: number }[], protocol: string) =>
     listeners
       .map(({ port }) => port)
       .sort((a, b) => a - b)
       .map((port) => `${port}/${protocol}`);
-  const needs = all.flatMap(({ listeners, udpListeners }) => [
+  const needs = all.flatMap(({ listeners, udpListeners = [] }) => [
     ...nameEach(sortListeners(listeners, ips).shared, "tcp"),
     ...nameEach(udpListeners.filter(isForClients), "udp"),
   ]);
@@ -387,7 +420,7 @@ export async function listClientPorts(
 /** The copied paths that the second host cannot tell from the parameters. */
 function listFurtherPaths({ server, source }: FoundServer): readonly string[] {
   const known = [...foldersOf(server), ...listIncluded(server.parameters)];
-  const copied = takeInventory(source).items.filter(
+  const copied = inventoryOf(source).items.filter(
     (one) => one.notCopied === null && !one.isMissing,
   );
   return listOutermost(copied.map(({ path }) => path)).filter(

@@ -7,11 +7,12 @@ import { join } from "node:path";
 import { type Cib, type ClusterStatus, listPrimitives } from "../../agent/core/model/index.ts";
 import { addressFamily, isSameAddress, PATHS, parseBoolean } from "../../base/index.ts";
 import { isInSubnet, readInterfaces, readText } from "../../linux/host-checks/index.ts";
+import { inOneLook } from "../../linux/in-rounds.ts";
 import { type Call, isRoot } from "../commands/call.ts";
 import { listAddressWarnings } from "../commands/cluster/weak-options.ts";
 import { findInForce } from "../commands/configuration/kept-configurations.ts";
 import { badUsage, CtlError, failed, orError, refused, unreachable } from "../ctl-error.ts";
-import { checkSites, renderSites, wakeDeployer } from "../doctor/check-sites.ts";
+import { checkSites, renderSites } from "../doctor/check-sites.ts";
 import { hasSystemd, renderWitnessTrial, tryWitness } from "../host/agent-process.ts";
 import { hasCluster, readClusterTexts } from "../host/cluster-texts.ts";
 import { judgeStatus } from "../render/status/render-verdict.ts";
@@ -106,8 +107,10 @@ export async function runInit(call: Call, words: readonly string[]): Promise<voi
   if (!isRoot()) throw unreachable("init reads and changes this host; run as root");
   if (call.has("awaitJoin")) return awaitJoin(call);
   const work = async (): Promise<void> => {
-    const found = await findWork(call, parseAddresses(words));
-    const { plan, recipe, look, needs, renewals, isJoined } = await makePlan(call, found);
+    const { found, plan, recipe, look, needs, renewals, isJoined } = await inOneLook(async () => {
+      const found = await findWork(call, parseAddresses(words));
+      return { found, ...(await makePlan(call, found)) };
+    });
     const ids = listAddedIds(found.addition);
     const offer = await planForm(call, found.cib, found.isFirstRun || ids.length > 0);
     const whole = {
@@ -124,10 +127,7 @@ export async function runInit(call: Call, words: readonly string[]): Promise<voi
         unfinished: [...new Set([...unfinished, ...ids])],
       }));
     }
-    const started = plan.steps.findIndex(({ awaits }) => awaits === "agent") + 1;
-    await carryOut(call, plan.steps.slice(0, started));
-    wakeDeployer(call.paths, recipe.servers);
-    await carryOut(call, plan.steps.slice(started));
+    await carryOut(call, plan.steps);
     if (readRecord(call.paths) !== null) {
       changeRecord(call.paths, ({ unfinished }) => ({
         unfinished: unfinished.filter((id) => !ids.includes(id)),
@@ -494,11 +494,12 @@ async function finish(
   const isAdded = addition.addresses.length > 0 && !isFirstRun && !isWaiting(paths);
   const isDone = isAdded || (!isAlone(status) && listHolds(cib).length === 0);
   const compared = isFirstRun || isAlone(status) ? recipe.addresses : addition.addresses;
-  const [isSame, site] = await Promise.all([
-    compareAddresses(call, recipe, compared),
-    isDone ? null : readSiteAccess(paths),
+  const [, isSame] = await Promise.all([
     isDone ? null : startWaiting(paths),
+    compareAddresses(call, recipe, compared),
   ]);
+  // Afterwards, because two readers at a time would each run the server's test.
+  const site = isDone ? null : await readSiteAccess(paths);
   if (site === null) {
     terminal.out(judgeStatus(status).state);
     const names = addition.servers.map(({ name }) => name).join(" and ");
@@ -523,7 +524,7 @@ async function finish(
   );
 }
 
-/** Requests each site at the addresses that are here, and at the host's own. True: all the same. */
+/** Requests each site at the new addresses and at one that its files name. True: all the same. */
 async function compareAddresses(
   { paths, terminal }: Call,
   recipe: Recipe,
@@ -545,10 +546,9 @@ async function compareAddresses(
       here.some(({ address }) => isSameAddress(address, ip)) &&
       !adopted.some((one) => one.ip === ip);
     if (former === undefined || !isNew) continue;
-    const found = await checkSites(paths, recipe.servers, [former, ip]);
-    // A balancer may choose the backend by the source of a request, which differs here too.
-    const isOwn = found.findings.length > 0 && (await namesAddress(recipe.servers, former, paths));
-    const sites = isOwn ? found : { ...found, findings: [] };
+    // Any other difference is a balancer's choice of backend by the source of the request.
+    if (!(await namesAddress(recipe.servers, former, paths))) continue;
+    const sites = await checkSites(paths, recipe.servers, [former, ip]);
     // Each warning comes with its fix, and a note is the same for all addresses.
     for (const line of renderSites(sites)) {
       if (!noted.has(line)) terminal.out(forPipe(terminal, line));

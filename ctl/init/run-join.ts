@@ -88,6 +88,8 @@ const MEETING_MAX_MS = 60_000;
 const ANSWER_MAX_MS = 30_000;
 const READY_MAX_MS = 60_000;
 const DEPLOYMENT_MAX_MS = 900_000;
+/** The time that an inspection usually takes. */
+const INSPECTION_MS = 2000;
 /** The reasons for which the status does not warn of a path yet. */
 const UNDECIDED = ["new", "pending"];
 const JOIN = command("lbctl", "cluster", "join", "-");
@@ -216,8 +218,8 @@ async function joinPair(call: Call, line: JoinLine): Promise<void> {
   const stored = findInForce(paths.lib)?.cib;
   if (!isMember || (stored && listHolds(stored).length > 0)) holdUnits(call, recipe, true);
   await carryOut(call, starting);
-  const status = await awaitMember(call, pair);
   wakeDeployer(paths, recipe.servers);
+  const status = await awaitMember(call, pair);
   const files = [...new Set(saved.map(topOf))];
   const reload = reloadRestored(states);
   // Each change of a unit has systemd reload for a second, in which the first host can work.
@@ -403,14 +405,19 @@ export async function reportPair(
     drift.comparedAtWallMs !== 0 &&
     readiness.map(withoutAdvice).every(({ state }) => state === "ready" || state === "active") &&
     findings.every(({ affects, code }) => affects !== "service" || code === NEVER_ANSWERED);
+  const isGood = (now: ClusterStatus): boolean => {
+    // The hosts are known to be equal only after an inspection of the new files.
+    const { differenceCount, listed = [], uncompared = [] } = now.drift;
+    const isOpen = [...listed, ...uncompared].some(({ reason }) => UNDECIDED.includes(reason));
+    return differenceCount === 0 && !isOpen && isReady(now) && judgeStatus(now).tone === "good";
+  };
   showProgress("Checking both hosts, and comparing their pages");
   let status = await call.getStatus();
+  const inspected = AbortSignal.timeout(INSPECTION_MS);
   const isSettled = async (): Promise<boolean> => {
-    // The hosts are known to be equal only after an inspection of the new files.
-    const { differenceCount, listed = [], uncompared = [] } = status.drift;
-    const isOpen = [...listed, ...uncompared].some(({ reason }) => UNDECIDED.includes(reason));
-    const isEqual = differenceCount === 0 && !isOpen;
-    if (isEqual && isReady(status) && judgeStatus(status).tone === "good") return true;
+    // The deployment has asked for an inspection, and another one would have to wait for that.
+    status = (await untilStatus(call, isGood, inspected)) ?? status;
+    if (isGood(status)) return true;
     await call.withAgent((agent) => inspectNodes(agent, { ...terminal, err: () => {} }));
     status =
       (await untilStatus(call, isReady, AbortSignal.timeout(1000))) ?? (await call.getStatus());
@@ -428,7 +435,7 @@ export async function reportPair(
   const compareAgain = async () => {
     if (early.findings.length === 0) return compare();
     await call.withAgent((agent) => inspectNodes(agent, { ...terminal, err: () => {} }));
-    return checkSites(call.paths, servers, "hosts", (await call.getStatus()).drift);
+    return checkSites(call.paths, servers, "hosts", async () => (await call.getStatus()).drift);
   };
   const sites = renderSites(early).length === 0 ? early : await compareAgain();
   for (const line of renderSites(sites)) terminal.out(line);

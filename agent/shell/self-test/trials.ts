@@ -44,6 +44,8 @@ import { trySocketKill } from "./try-socket-kill.ts";
 /** Longest time of one trial. The slowest waits two seconds for an address to expire. */
 export const TRIAL_MAX_MS = 10_000;
 const POLL_MS = 250;
+/** The whole test ends with the expiry of the address, and a look at it starts no program. */
+const LEASE_POLL_MS = 25;
 /** Addresses that are reserved for documentation (RFC 5737, RFC 3849). */
 const [IPV4, IPV6, PEER, LEASED] = ["192.0.2.1", "2001:db8::1", "192.0.2.2", "192.0.2.3"];
 const PARKED = "192.0.2.4";
@@ -129,10 +131,11 @@ async function tryLease(signal: AbortSignal): Promise<string | null> {
   const added = await tell({ kind: "add", request, lifetimeSec: 1, isFresh: false });
   if (added.kind !== "answered") return added.reason;
   if (added.prefixLengths.length === 0) return `ip: ${added.problem ?? "the address is not shown"}`;
-  return until(signal, async () => {
+  const isGone = async (): Promise<boolean> => {
     const shown = await tell({ kind: "show", place: placeOf(LEASED, "lo") });
     return shown.kind === "answered" && shown.prefixLengths.length === 0;
-  });
+  };
+  return until(signal, isGone, LEASE_POLL_MS);
 }
 
 /** A notice that is sent on one end of a link has to be heard on the other. */
@@ -250,8 +253,12 @@ function runnerUntil(signal: AbortSignal): NftRunner {
   };
 }
 
-async function until(signal: AbortSignal, isTrue: () => boolean | Promise<boolean>): Promise<null> {
-  while (!signal.aborted && !(await isTrue())) await sleep(POLL_MS);
+async function until(
+  signal: AbortSignal,
+  isTrue: () => boolean | Promise<boolean>,
+  pollMs = POLL_MS,
+): Promise<null> {
+  while (!signal.aborted && !(await isTrue())) await sleep(pollMs);
   return null;
 }
 

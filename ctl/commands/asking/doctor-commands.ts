@@ -11,6 +11,8 @@ import {
 import { probeSocket } from "../../../proto/sockets.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, EXIT, orError, refuseAll, refused, unreachable } from "../../ctl-error.ts";
+import type { CheckedSites } from "../../doctor/check-sites.ts";
+import type { AccessReport } from "../../doctor/doctor-finding.ts";
 import type { ExaminedHost } from "../../doctor/examine-host.ts";
 import type { KnownCluster, PeerLink } from "../../doctor/find-ways.ts";
 import type { Beside } from "../../doctor/render-doctor.ts";
@@ -91,15 +93,20 @@ async function examine(call: Call): Promise<void> {
     hasAddress: Boolean(cluster?.virtualAddresses[0]),
   };
   const plan = { port, addresses: request.addresses, links, group, ...known };
-  let [own, exposure] = await Promise.all([examineHost(plan), examineExposure(call, isAgentHere)]);
-  const given = { own: withExposure(own, exposure), request, port, typed, cluster, isAgentHere };
-  const beside = await examinePair(call, given);
+  const hasAgents = isAgentHere && !request.isAlone;
+  const examineHere = () => Promise.all([examineHost(plan), examineExposure(call, isAgentHere)]);
+  let [[own, exposure], report, compared] = hasAgents
+    ? await askAgents(call, examineHere)
+    : [await examineHere(), undefined, undefined];
+  const given = { own: withExposure(own, exposure), request, port, typed, cluster };
+  const beside = await (hasAgents ? judgePair(call, given.own, report) : meetOther(call, given));
   if (call.has("fix")) {
     const isAgreed = call.has("yes");
     if (await fixFindings(own.findings, call.terminal, isAgreed)) own = await examineHost(plan);
   }
   const { addUp, renderExamination } = await import("../../doctor/render-doctor.ts");
-  const sites = isAgentHere && beside.hosts.length > 1 ? await examineSites(call) : null;
+  const isPair = isAgentHere && beside.hosts.length > 1;
+  const sites = isPair ? (compared ?? (await examineSites(call))) : null;
   const { checkLinkNetworks } = await import("../../doctor/check-links.ts");
   const ofLinks = checkLinkNetworks(links, [
     ...(cluster?.askedAddresses ?? []),
@@ -125,18 +132,40 @@ async function examineExposure({ paths }: Call, isAgentHere: boolean) {
   return found instanceof CtlError ? null : found;
 }
 
+/** Examines and inspects both hosts, and compares their pages, all at the same time. */
+export function askAgents<Here>(call: Call, examineHere: () => Promise<Here>) {
+  showProgress("Examining both hosts, and comparing their pages");
+  return call.withAgent(async (agent) => {
+    const { askPeer } = await import("../../doctor/examine-pair.ts");
+    const { nodes, localNode } = await agent.getStatus();
+    const peer = nodes.find(({ name, isOnline }) => isOnline && name !== localNode);
+    const asking = peer && askPeer(agent, peer.name);
+    // The last inspection may be a minute old. A node that cannot repeat it is a finding itself.
+    const inspecting = inspectNodes(agent, { ...call.terminal, err: () => {} });
+    return Promise.all([
+      // The work here blocks this process at times. After one answer, the requests have left.
+      agent.getRelease().then(examineHere),
+      asking,
+      // A fix may change what the pages answer.
+      peer && !call.has("fix") ? examineSites(call, inspecting) : undefined,
+      inspecting,
+    ]);
+  });
+}
+
 function withExposure(own: ExaminedHost, exposure: Exposure): ExaminedHost {
   if (exposure === null) return own;
   const findings = [...own.report.findings, ...exposure.findings];
   return { ...own, report: { ...own.report, findings, access: exposure.access } };
 }
 
-async function examineSites(call: Call) {
-  showProgress("Comparing the pages of both hosts");
+async function examineSites(call: Call, inspecting?: Promise<unknown>): Promise<CheckedSites> {
   const { checkSites } = await import("../../doctor/check-sites.ts");
   const { listServers } = await import("../../init/read-pair.ts");
-  const { drift } = await call.withAgent((agent) => agent.getStatus());
-  return checkSites(call.paths, listServers(await call.getCib()), "hosts", drift);
+  return checkSites(call.paths, listServers(await call.getCib()), "hosts", async () => {
+    await inspecting;
+    return (await call.getStatus()).drift;
+  });
 }
 
 function parseRequest(call: Call): Request {
@@ -173,30 +202,34 @@ interface Known {
   readonly port: number;
   readonly typed: readonly PeerLink[];
   readonly cluster: KnownCluster | null;
-  readonly isAgentHere: boolean;
 }
 
-/** Examines the other host and the links: through the agents, or with a `doctor` running there. */
-async function examinePair(session: Call, known: Known): Promise<Beside> {
-  const { own, request, port, typed, cluster, isAgentHere } = known;
-  const { examineByAgent, examineByMeeting } = await import("../../doctor/examine-pair.ts");
+/** Judges the other host and the links by what the agents have found. */
+async function judgePair(
+  call: Call,
+  own: ExaminedHost,
+  report?: AccessReport | string,
+): Promise<Beside> {
+  const { examineByAgent } = await import("../../doctor/examine-pair.ts");
+  const { adviseForm } = await import("../../init/advise-form.ts");
+  return call.withAgent(async (agent) => {
+    const [beside, cib, status] = await Promise.all([
+      examineByAgent(agent, own.report, call.isJson() ? "every code" : "causes", report),
+      agent.getCib(),
+      agent.getStatus(),
+    ]);
+    const ofForm = await adviseForm(cib, { status, paths: call.paths });
+    return { ...beside, advice: [...ofForm, ...(beside.advice ?? [])] };
+  });
+}
+
+/** Examines the other host and the links with a `doctor` that runs there. */
+async function meetOther(session: Call, known: Known): Promise<Beside> {
+  const { own, request, port, typed, cluster } = known;
   const alone = { hosts: [own.report.name], ways: [], roundTrips: [], findings: [] };
   if (request.isAlone) return alone;
   showProgress("Examining the other host and the links");
-  if (isAgentHere) {
-    return session.withAgent(async (agent) => {
-      // The last inspection may be a minute old. A node that cannot repeat it is a finding itself.
-      await inspectNodes(agent, { ...session.terminal, err: () => {} });
-      const { adviseForm } = await import("../../init/advise-form.ts");
-      const [beside, cib, status] = await Promise.all([
-        examineByAgent(agent, own.report, session.isJson() ? "every code" : "causes"),
-        agent.getCib(),
-        agent.getStatus(),
-      ]);
-      const ofForm = await adviseForm(cib, { status, paths: session.paths });
-      return { ...beside, advice: [...ofForm, ...(beside.advice ?? [])] };
-    });
-  }
+  const { examineByMeeting } = await import("../../doctor/examine-pair.ts");
   const { linksOf, waysOf } = await import("../../doctor/find-ways.ts");
   const links = typed.length > 0 || cluster === null ? typed : linksOf(cluster.config);
   if ("code" in links) return { ...alone, findings: [links] };
