@@ -2,6 +2,7 @@
 
 import { isatty } from "node:tty";
 import { RELEASE } from "../agent/core/model/index.ts";
+import { ERRORS_AS_JSON } from "../base/index.ts";
 import { EXIT } from "./ctl-error.ts";
 import { openSession, type Session } from "./session.ts";
 import { finishWhenUnread } from "./terminal/finish-unread.ts";
@@ -33,6 +34,7 @@ function main(): void {
   // Behind a pipe, another program writes to the same terminal at times of its own.
   const isForPerson = terminal.isDrawable === true && !args.some((word) => /(^|=)json$/.test(word));
   if (isForPerson && process.stderr.isTTY) enableProgress(process.stderr);
+  else if (isLongInPipe()) enableProgress({ fd: 2, isPlain: true, write() {} });
   run(session).then(
     (exitCode) => {
       process.exitCode = exitCode;
@@ -43,6 +45,12 @@ function main(): void {
       });
     },
   );
+}
+
+/** True for the commands that say what they do in a pipe too, unless a program reads the errors. */
+function isLongInPipe(): boolean {
+  const isRead = process.env[ERRORS_AS_JSON] !== undefined || args.includes("--await-join");
+  return !isRead && ["init", "join", "doctor"].includes(args[0] ?? "");
 }
 
 async function ask(question: string): Promise<boolean> {

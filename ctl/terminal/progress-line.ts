@@ -1,5 +1,6 @@
 /**
- * A line at the bottom of a terminal that says what a command is doing, and for how long.
+ * A line at the bottom of a terminal that says what a command is doing, and for how long. A pipe or
+ * a log gets it as a line of its own after each long silence.
  *
  * A thread of its own draws it, because commands block: they wait for systemctl, or read thousands
  * of files. The two threads share a few cells and the text. The cell `lock` keeps the line out of
@@ -12,6 +13,8 @@ const CELL = { lock: 0, isDrawn: 1, textBytes: 2, stepAtMs: 3, outputAtMs: 4, co
 const TEXT_MAX_BYTES = 512;
 /** The line appears after this much silence, so that a quick command never shows it. */
 const SILENCE_MS = 1000;
+/** With the start of the command on a busy host, a pipe then waits less than five seconds. */
+const PLAIN_SILENCE_MS = 3000;
 const DRAW_EVERY_MS = 250;
 const ERASE = "\r\u001b[K";
 
@@ -20,6 +23,8 @@ export interface Screen {
   readonly fd: number;
   /** 0: unknown. */
   readonly columns?: number;
+  /** True where nothing can be erased. */
+  readonly isPlain?: boolean;
   write(text: string): unknown;
 }
 
@@ -28,11 +33,12 @@ interface Shared {
   readonly cells: Int32Array;
   readonly text: Uint8Array;
   readonly fd: number;
+  readonly isPlain: boolean;
   readonly originMs: number;
   readonly constants: typeof CONSTANTS;
 }
 
-const CONSTANTS = { CELL, SILENCE_MS, DRAW_EVERY_MS, ERASE };
+const CONSTANTS = { CELL, SILENCE_MS, PLAIN_SILENCE_MS, DRAW_EVERY_MS, ERASE };
 
 export class ProgressLine {
   readonly #screen: Screen;
@@ -43,7 +49,8 @@ export class ProgressLine {
   constructor(screen: Screen) {
     this.#screen = screen;
     const [cells, text, originMs] = [this.#cells, this.#text, this.#originMs];
-    const workerData: Shared = { cells, text, fd: screen.fd, originMs, constants: CONSTANTS };
+    const { fd, isPlain = false } = screen;
+    const workerData: Shared = { cells, text, fd, isPlain, originMs, constants: CONSTANTS };
     const code = `(${draw})(require("node:fs"), require("node:worker_threads").workerData)`;
     try {
       new Worker(code, { eval: true, execArgv: [], workerData }).on("error", () => {}).unref();
@@ -94,20 +101,27 @@ function monotonicMs(): number {
 }
 
 /** The drawing thread. It gets this function as text, so nothing outside of it is in reach. */
-function draw(fs: typeof FileSystem, { cells, text, fd, originMs, constants }: Shared): void {
-  const { CELL, SILENCE_MS, DRAW_EVERY_MS, ERASE } = constants;
+function draw(fs: typeof FileSystem, shared: Shared): void {
+  const { cells, text, fd, isPlain, originMs, constants } = shared;
+  const { CELL, SILENCE_MS, PLAIN_SILENCE_MS, DRAW_EVERY_MS, ERASE } = constants;
   let drawn = "";
   setInterval(() => {
     if (Atomics.compareExchange(cells, CELL.lock, 0, 1) !== 0) return;
     try {
       const nowMs = Number(process.hrtime.bigint() / 1_000_000n) - originMs;
       const step = Buffer.from(text.slice(0, cells[CELL.textBytes])).toString();
-      if (step === "" || nowMs - (cells[CELL.outputAtMs] ?? 0) < SILENCE_MS) return;
+      const silentMs = nowMs - (cells[CELL.outputAtMs] ?? 0);
+      if (step === "" || silentMs < (isPlain ? PLAIN_SILENCE_MS : SILENCE_MS)) return;
+      const clock = `... ${Math.floor((nowMs - (cells[CELL.stepAtMs] ?? 0)) / 1000)} s`;
+      if (isPlain) {
+        cells[CELL.outputAtMs] = nowMs;
+        fs.writeSync(fd, `${step}${clock}\n`);
+        return;
+      }
       // A job in the background would write over what its user is typing.
       const stat = fs.readFileSync("/proc/self/stat", "latin1");
       const [, , group, , , foreground] = stat.slice(stat.lastIndexOf(") ") + 2).split(" ");
       if (foreground !== "-1" && foreground !== group) return;
-      const clock = `... ${Math.floor((nowMs - (cells[CELL.stepAtMs] ?? 0)) / 1000)} s`;
       // A line that wraps could not be erased.
       const room = Math.max(0, (cells[CELL.columns] ?? 0) - clock.length - 1);
       const end = step.length <= room ? room : step.lastIndexOf(" ", room);

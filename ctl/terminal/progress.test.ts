@@ -32,6 +32,14 @@ suite("the progress line", () => {
     assert.ok(written.includes(`Go on? y\n${ERASE}Planning... `), written);
   });
 
+  test("a pipe gets a plain line while the command blocks, and none after its last output", () => {
+    const written = play(`enableProgress({ ...screen, isPlain: true });
+      showProgress("Copying " + "x".repeat(60));
+      blockUntil(" s\\n");
+      terminal.out("copied");`);
+    assert.match(written, /^(?:Copying x{60}\.\.\. \d+ s\n)+copied\n$/);
+  });
+
   test("without a terminal nothing is added", () => {
     assert.equal(play(`showProgress("Copying"); block(1500); terminal.err("done");`), "done\n");
   });

@@ -1,6 +1,6 @@
 /**
  * What this process is doing or waiting for. There is one line for it, which any command may set.
- * Without `enableProgress` nothing is shown, as in pipes, with JSON and in tests.
+ * Without `enableProgress` nothing is shown, as in tests.
  */
 import { visibleLine } from "../../base/index.ts";
 import { ProgressLine, type Screen } from "./progress-line.ts";

@@ -12,6 +12,7 @@ import {
   VIRTUAL_IP,
 } from "../index.ts";
 import type { HostProcess } from "../processes.ts";
+import { withoutProgress } from "../progress-lines.ts";
 import { askStatus, watchForStatus } from "./watch-status.ts";
 
 const COMMAND_LIMIT_MS = 120_000;
@@ -112,7 +113,7 @@ export async function refused(host: Host, line: string, refusal: Refusal): Promi
   const shown = `${line}\n(status ${result.status}) ${result.stderr}${result.stdout}`;
   const expected = [refusal.status].flat();
   assert.ok(expected.includes(result.status ?? -1), `exit code ${expected.join(" or ")}: ${shown}`);
-  const lines = result.stderr.trimEnd().split("\n");
+  const lines = withoutProgress(result.stderr).trimEnd().split("\n");
   assert.equal(lines.length, 1, `one line on standard error: ${shown}`);
   const [text = ""] = lines;
   assert.ok(text.startsWith("Error: "), `begins with "Error: ": ${shown}`);

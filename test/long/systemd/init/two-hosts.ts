@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { monotonicMs } from "../../../lab/clock.ts";
 import { VIRTUAL_IP } from "../../../lab/guide-commands.ts";
+import { withoutProgress } from "../../../lab/progress-lines.ts";
 import type { RunResult } from "../../../lab/run-command.ts";
 import type { Machine } from "../machine.ts";
 import { LIMIT_MS, until } from "../pair.ts";
@@ -67,7 +68,7 @@ export async function reset({ both }: Pick<Hosts, "both">): Promise<void> {
 export async function type({ say }: Hosts, machine: Machine, line: string, input = "") {
   const beganAt = monotonicMs();
   const result: RunResult = await machine.run(["bash", "-c", line], { input });
-  const said = `${result.stdout}${result.stderr}`.trimEnd();
+  const said = `${result.stdout}${withoutProgress(result.stderr)}`.trimEnd();
   say(`[${machine.name}]# ${line}\n${said.replace(/^lbc\d:\S+$/m, "lbc2:...")}`.trimEnd());
   return { status: result.status, said, tookMs: Math.round(monotonicMs() - beganAt) };
 }
