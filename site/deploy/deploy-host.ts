@@ -290,6 +290,8 @@ const ANSWERS: {
   list: async ({ store, link, stateFolder }, asked) => {
     const { resource } = (await link.describe(asked.resource)).order;
     const marks = readMarks(stateFolder, resource);
+    // Each command of the peer begins with this request.
+    store.forget();
     return withAbilities({ ...store.readList(resource), marks });
   },
   common: async ({ store, stateFolder }, { resource }) =>

@@ -155,6 +155,7 @@ class DeploymentDriver {
     };
     try {
       const request: DeployRequest | CertificateRequest = JSON.parse(await read());
+      host.store.forget();
       if (request.kind === "certificates")
         return void socket.end(`${JSON.stringify(await this.#certificates.serve(request))}\n`);
       await serverOf(host, request.resource);

@@ -49,7 +49,7 @@ export class RevisionStore {
   readonly #folder: string;
   /** New objects that are not durable yet, with their temporary files. */
   readonly #unsettled = new Map<string, string>();
-  /** Objects that were seen. Only `sweep` removes any, and the agent runs one process at a time. */
+  /** The objects that were seen since `forget`. */
   readonly #present = new Set<string>();
   /** The lists of files that were read last. A deployment asks for the same few again and again. */
   readonly #lists = new Map<string, readonly FileEntry[]>();
@@ -76,6 +76,12 @@ export class RevisionStore {
   has(digest: string): boolean {
     if (!this.#present.has(digest) && fs.existsSync(this.pathOf(digest))) this.#present.add(digest);
     return this.#present.has(digest);
+  }
+
+  /** Call it when a command begins: somebody may have emptied the folder since the last one. */
+  forget(): void {
+    this.#present.clear();
+    this.#lists.clear();
   }
 
   /** The name of a file that `adopt` will take. */
@@ -220,7 +226,7 @@ export class RevisionStore {
       for (const one of [digest, ...listContents(changes.flatMap(({ from }) => from ?? []))])
         needed.add(one);
     }
-    this.#present.clear();
+    this.forget();
     for (const name of this.#names("objects").filter((one) => !needed.has(one))) {
       fs.rmSync(join(this.#folder, "objects", name));
     }
