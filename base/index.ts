@@ -88,7 +88,6 @@ export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";
 export {
   isSameJson,
   recallWeakly,
-  rememberByObject,
   rememberByText,
   rememberFor,
   rememberRecent,

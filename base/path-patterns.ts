@@ -1,5 +1,5 @@
 /** Paths, and the patterns of `drift-ignore` and `deploy_exclude`. */
-import { rememberByObject, rememberByText } from "./remember.ts";
+import { rememberByText, rememberFor } from "./remember.ts";
 
 /** The kinds that may precede a path in a pattern, as in `file:/etc/motd`. */
 const PATH_KINDS = ["file", "link", "certificate", "key", "folder"];
@@ -68,7 +68,7 @@ export function findInnermost<Value>(
   return undefined;
 }
 
-const toSet = rememberByObject((folders: readonly string[]) => new Set(folders));
+const toSet = rememberFor((folders: readonly string[]) => new Set(folders));
 
 /** Those folders that have the path, outermost first. The time does not grow with the list. */
 export function listHolding(folders: readonly string[], path: string): readonly string[] {

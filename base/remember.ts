@@ -84,13 +84,3 @@ export function recallWeakly<Value extends object>(read: () => Value, first: Val
     return value;
   };
 }
-
-/** Remembers what a pure function has computed of an object, for as long as that exists. */
-export function rememberByObject<Key extends object, Value>(compute: (key: Key) => Value) {
-  const known = new WeakMap<Key, Value>();
-  return (key: Key): Value => {
-    const value = known.get(key) ?? compute(key);
-    known.set(key, value);
-    return value;
-  };
-}

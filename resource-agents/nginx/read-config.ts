@@ -10,7 +10,7 @@ import type {
   ServedSource,
   ServedUdpListener,
 } from "../../base/index.ts";
-import { groupBy, recallWeakly, rememberByObject } from "../../base/index.ts";
+import { groupBy, recallWeakly, rememberFor } from "../../base/index.ts";
 import {
   areUnchanged,
   type CertificatePair,
@@ -507,7 +507,7 @@ function isLocalGateway(pass: Directive, backends: Block): boolean {
 }
 
 /** Each site looks its settings up in the block that has all sites. */
-const groupByName = rememberByObject((block: Block) => groupBy(block, ({ name }) => name));
+const groupByName = rememberFor((block: Block) => groupBy(block, ({ name }) => name));
 const INDEXED_MIN = 50;
 
 function named(block: Block, wanted: string): Block {
