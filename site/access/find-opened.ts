@@ -83,10 +83,13 @@ function listClosed(given: GoingBack, next: ServedFiles, present: readonly Serve
   );
   const closed: Closed[] = [];
   const view = (ways: readonly Way[]) => (given.isEdit ? ways.map(withoutWording) : ways);
+  const changed = new Set(roots.map(({ site }) => site));
   walkRoots(roots, next.view, (file) => {
+    if (present.every((one) => one.isPublic(file)) || given.wasServed?.(file)) return;
+    if (next.isClosedIn(changed, file)) return;
     const wanted = next.listWays(file);
     const state = present.find((one) => !isAsOpen(view(one.listWays(file)), view(wanted)));
-    if (state === undefined || given.wasServed?.(file)) return;
+    if (state === undefined) return;
     closed.push({ ...file, wanted, ...describeRule(state, file), isCarried: false });
   });
   return closed;

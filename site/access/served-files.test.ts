@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { mock } from "node:test";
 import { setup, suite, teardown, test } from "mocha";
 import {
   ACCESS_EXAMPLES,
@@ -31,6 +32,24 @@ suite("what a stranger gets, by the configuration", () => {
         assert.equal(judge(example.server, path), verdict, path);
     });
   }
+
+  test("of many sites that share a folder, one that gives a file to all decides", () => {
+    const servers = ["deny all;", "", "", ""].map(
+      (rule) => `server { root ${folder.at("www")}; ${rule} }`,
+    );
+    folder.put({ "conf/main.conf": `http { ${servers.join(" ")} }` });
+    const served = new ServedFiles({ name: "nginx", site: folder.source({}) }, []);
+    const asked = served.roots.map(({ site }) => mock.method(site, "listWays").mock);
+    const file = { real: folder.at("www/a"), named: folder.at("www/a") };
+    assert.ok(served.isPublic(file));
+    assert.deepEqual(
+      asked.map((one) => one.callCount()),
+      [1, 1, 0, 0],
+    );
+    const sites = served.roots.map(({ site }) => site);
+    assert.ok(served.isClosedIn(new Set(sites.slice(0, 1)), file));
+    assert.ok(!served.isClosedIn(new Set(sites), file));
+  });
 
   test("a name that a client has chosen cannot make an expression run for ever", () => {
     const rules = "location ~ ^/(a+)+b$ { deny all; }";

@@ -44,15 +44,36 @@ export class ServedFiles {
     this.#byPlace = groupBy(this.roots, ({ real }) => real);
   }
 
-  listWays({ real, named }: FoundFile): readonly Way[] {
+  listWays(file: FoundFile): readonly Way[] {
+    return this.#listServing(file).flatMap(({ site, path }) => site.listWays(path));
+  }
+
+  /** True if a site gives the file to all. It asks no further one: all sites may share an alias. */
+  isPublic(file: FoundFile): boolean {
+    return this.#listServing(file).some(({ site, path }) =>
+      site.listWays(path).some((way) => way.keepsOut === "nobody" && way.conditions.length === 0),
+    );
+  }
+
+  /** True if none of these sites can give the file to a stranger. */
+  isClosedIn(sites: ReadonlySet<SiteAccess>, file: FoundFile): boolean {
+    return this.#listServing(file).every(
+      ({ site, path }) =>
+        !sites.has(site) || site.listWays(path).every(({ keepsOut }) => keepsOut !== "nobody"),
+    );
+  }
+
+  /** The sites with a root above the file, each with the path by which it has the file. */
+  #listServing({ real, named }: FoundFile) {
     const listAround = (roots: ReadonlyMap<string, readonly Root[]>, path: string) =>
       [...listParents(path), path].flatMap((one) => roots.get(one) ?? []);
-    const direct = listAround(this.#byPlace, real).flatMap((root) =>
-      root.site.listWays(root.named + real.slice(root.real.length)),
-    );
+    const direct = listAround(this.#byPlace, real).map((root) => ({
+      site: root.site,
+      path: root.named + real.slice(root.real.length),
+    }));
     const isLinked = named !== real && this.view.realOf(dirname(named)) === dirname(real);
     const linked = isLinked ? listAround(this.#byName, named) : [];
-    return [...direct, ...linked.flatMap(({ site }) => site.listWays(named))];
+    return [...direct, ...linked.map(({ site }) => ({ site, path: named }))];
   }
 
   /** True if a root lies inside of this folder, so that the rest of it is kept from clients. */
