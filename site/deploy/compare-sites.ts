@@ -249,18 +249,23 @@ async function comparePages(
   if (pages.some(mayBeEjected)) await sleep(EJECTED_MS);
   else if (pages.some((_page, at) => differs(at)?.what === "body")) await sleep(CLOCK_STEP_MS);
   const endsAtMs = performance.now() + CONFIRMING_MAX_MS;
-  const compared = [];
-  for (const [at, page] of pages.entries()) {
+  const answered = pages.flatMap((page, at) => {
     const [one, other] = [before[at], after[at]];
-    if (!one || !other) continue;
-    const isSuspect = differs(at) !== null;
-    const isHarmful = canEject([first.served], page) && !isServed(one);
-    if (isSuspect && (isHarmful || performance.now() > endsAtMs)) continue;
-    const [ones, others]: [PageAnswer[], PageAnswer[]] = [[one], [other]];
-    // One more request shows a page that is made anew each time, which may be expensive.
-    for (const count of [1, REPEATS - 1]) {
-      if (findPageDifference(ones, others) === null) break;
-      const more = await probe(Array(count).fill(page));
+    const isHarmful = differs(at) !== null && canEject([first.served], page) && !isServed(one);
+    return one && other && !isHarmful ? { page, one, other, isSuspect: differs(at) !== null } : [];
+  });
+  // One more request shows a page that is made anew each time, which may be expensive.
+  const suspects = answered.filter(({ isSuspect }) => isSuspect);
+  const again = suspects.length > 0 ? await probe(suspects.map(({ page }) => page)) : [[], []];
+  const compared = [];
+  for (const found of answered) {
+    const { page, one, other } = found;
+    const at = suspects.indexOf(found);
+    const ones: PageAnswer[] = [one, again[0]?.[at] ?? null];
+    const others: PageAnswer[] = [other, again[1]?.[at] ?? null];
+    if (findPageDifference(ones, others) !== null) {
+      if (performance.now() > endsAtMs) continue;
+      const more = await probe(Array(REPEATS - 1).fill(page));
       ones.push(...more[0]);
       others.push(...more[1]);
     }
