@@ -49,8 +49,6 @@ export class RevisionStore {
   readonly #folder: string;
   /** New objects that are not durable yet, with their temporary files. */
   readonly #unsettled = new Map<string, string>();
-  /** The objects that were seen since `forget`. */
-  readonly #present = new Set<string>();
   /** The lists of files that were read last. A deployment asks for the same few again and again. */
   readonly #lists = new Map<string, readonly FileEntry[]>();
 
@@ -74,13 +72,11 @@ export class RevisionStore {
   }
 
   has(digest: string): boolean {
-    if (!this.#present.has(digest) && fs.existsSync(this.pathOf(digest))) this.#present.add(digest);
-    return this.#present.has(digest);
+    return fs.existsSync(this.pathOf(digest));
   }
 
   /** Call it when a command begins: somebody may have emptied the folder since the last one. */
   forget(): void {
-    this.#present.clear();
     this.#lists.clear();
   }
 
@@ -106,8 +102,6 @@ export class RevisionStore {
   settle(): void {
     const parts = [...this.#unsettled];
     this.#unsettled.clear();
-    // They count again once they are seen under their names.
-    for (const [digest] of parts) this.#present.delete(digest);
     if (parts.length === 0) return;
     flushCreated(parts.map(([, part]) => part));
     for (const [digest, part] of parts) fs.renameSync(part, this.pathOf(digest));
@@ -226,7 +220,6 @@ export class RevisionStore {
       for (const one of [digest, ...listContents(changes.flatMap(({ from }) => from ?? []))])
         needed.add(one);
     }
-    this.forget();
     for (const name of this.#names("objects").filter((one) => !needed.has(one))) {
       fs.rmSync(join(this.#folder, "objects", name));
     }
