@@ -8,7 +8,7 @@ import { PATH_NAMES } from "../../base/index.ts";
 
 import { type BatchResult, type RunOrder, runBatch } from "./batch.ts";
 import { playDays } from "./days/play-days.ts";
-import { compareCures, renderBreaches, renderDays } from "./days/render-days.ts";
+import { compareAlarms, compareCures, renderBreaches, renderDays } from "./days/render-days.ts";
 import { DEFECTS } from "./defects.ts";
 import { DENSE_SEED_FIRST } from "./faults/protection.ts";
 import { bundleSimulator, type DefectResult, findDefect, SeedRunner } from "./find-defects.ts";
@@ -133,9 +133,8 @@ async function runDays(seeds: readonly [number, number], options: Options): Prom
   const others = await playDays({ ...run, commit: against, onLine: null });
   if (others.every(({ watchRequests }) => watchRequests === 0))
     throw new Error(`the watch of ${against} has sent no request, so nothing can be compared`);
-  console.log(
-    [`\nwith ${against}:`, ...renderDays(others), ...compareCures(reports, others)].join("\n"),
-  );
+  const compared = [...compareCures(reports, others), ...compareAlarms(reports, others)];
+  console.log([`\nwith ${against}:`, ...renderDays(others), ...compared].join("\n"));
 }
 
 /** Prints the nights that break a rule, and the counts of all. */

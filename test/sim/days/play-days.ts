@@ -61,7 +61,7 @@ function readReport(seed: number, line: string | null): DayReport {
   if (line?.startsWith("{")) return JSON.parse(line);
   return {
     ...{ seed, description: "unknown", moves: 0, isCured: false, hasTotalOutage: false },
-    ...{ failedRequests: 0, watchRequests: 0 },
+    ...{ hasAlarm: false, failedRequests: 0, watchRequests: 0 },
     breaches: [{ rule: "the day is played to its end", problem: line ?? "there is no report" }],
   };
 }

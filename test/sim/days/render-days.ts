@@ -38,3 +38,14 @@ export function compareCures(days: readonly DayReport[], others: readonly DayRep
     `${kept} of its ${before.length} curing moves are kept, and ${cured.size - kept} are new`,
   ];
 }
+
+/** Which of the faults that `others` report are reported in `days` too, or cured before that. */
+export function compareAlarms(days: readonly DayReport[], others: readonly DayReport[]) {
+  const kept = new Set(days.filter((day) => day.hasAlarm || day.isCured).map(({ seed }) => seed));
+  const before = others.filter(({ hasAlarm }) => hasAlarm);
+  const lost = before.filter(({ seed }) => !kept.has(seed));
+  return [
+    ...lost.map(({ seed, description }) => `day ${seed} has lost its alarm [${description}]`),
+    `${before.length - lost.length} of its ${before.length} alarms are kept`,
+  ];
+}

@@ -13,6 +13,8 @@ export interface DayReport {
   readonly moves: number;
   /** True if a move has ended its fault for the clients. */
   readonly isCured: boolean;
+  /** True if the status has said during its fault that clients fail, or may. */
+  readonly hasAlarm: boolean;
   readonly hasTotalOutage: boolean;
   /** The requests of visitors that failed, and the requests that the watch has sent. */
   readonly failedRequests: number;
@@ -39,10 +41,16 @@ export function reportDay(order: DayOrder): DayReport {
     breaches: listBreaches(day),
     moves: notices.filter(({ kind }) => kind === "move").length,
     isCured: isCured(day),
+    hasAlarm: hasAlarm(day),
     hasTotalOutage: findTotalOutage(day) !== null,
     failedRequests: world.outcomes.filter(({ ok }) => !ok).length,
     watchRequests: world.ledger.watchRequests.length,
   };
+}
+
+function hasAlarm({ world: { fault }, looks }: PlayedDay): boolean {
+  const during = looks.filter(({ at }) => fault !== null && isWithin(fault.span, at));
+  return during.some(({ claim }) => claim === "outage" || claim === "warning");
 }
 
 /** The address has left the one bad host, and no visitor that came after it has failed. */
