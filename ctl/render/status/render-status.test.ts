@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
+import {
+  type ClusterStatus,
+  findingOf,
+  type ResourceStatus,
+} from "../../../agent/core/model/index.ts";
 import {
   EXAMPLE_NOW_MS,
   EXAMPLE_STATUS,
@@ -48,6 +52,22 @@ function textOf(...given: Parameters<typeof renderStatus>): string {
     .map(wholeLine)
     .join("\n");
 }
+
+suite("the line about clients whose state is unknown", () => {
+  const show = (good: number, findings: ClusterStatus["findings"]): string => {
+    const clients = { node: "p1", level: "unknown", good, bad: 0, unrecorded: [] } as const;
+    return textOf({ ...EXAMPLE_STATUS, clients, findings }, { isFull: true, daemon: DAEMON });
+  };
+
+  test("says on a quiet site that no request is arriving", () =>
+    assert.match(show(0, []), /no request is arriving/));
+
+  test("blames the probe while pages break off that are logged as good", () => {
+    const words = { summary: "/ breaks off", text: "Clients may not be served: / breaks off" };
+    const doubt = findingOf("clients-not-served", { node: "p1", severity: "warns", ...words });
+    assert.match(show(305, [doubt]), /p1: unknown, because a probe fails .*305 good answers/);
+  });
+});
 
 suite("lbctl status as pcs status prints it", () => {
   test("all is well", () => {

@@ -164,7 +164,7 @@ function fullSections(status: ClusterStatus): readonly (readonly string[])[] {
       "Placement:",
       reasons.map(({ id, reason }) => `  * ${id}: ${reason}`),
     ),
-    titled("Clients:", status.clients ? [bullet(renderClients(status.clients))] : []),
+    titled("Clients:", status.clients ? [bullet(renderClients(status.clients, status))] : []),
     titled(
       "Repairs in Place:",
       repaired.map(({ id, repairs }) => `  * ${id}: ${repairs}`),
@@ -196,11 +196,19 @@ function fullSections(status: ClusterStatus): readonly (readonly string[])[] {
   ];
 }
 
-function renderClients({ node, level, condition, good, bad, unrecorded }: ClientStatus): string {
+function renderClients(clients: ClientStatus, { findings }: ClusterStatus): string {
+  const { node, level, condition, good, bad, unrecorded } = clients;
   if (condition === "unreached") return `${node}: none has ever got through`;
+  // A page that breaks off is logged as a good answer, and a request that hangs is not logged.
+  const isInDoubt = findings.some(
+    ({ code }) => code === "clients-not-served" || code === "clients-shut-out",
+  );
+  const uncounted = isInDoubt
+    ? "a probe fails in a way that the counts may not show"
+    : "no request is arriving now";
   const why =
     unrecorded.length === 0
-      ? "no request is arriving now"
+      ? uncounted
       : `there is no usable access log of ${unrecorded.join(", ")}`;
   const words = {
     served: "served",
