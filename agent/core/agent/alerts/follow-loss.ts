@@ -70,7 +70,7 @@ export function awaitPeerNews(
   const held = [...(before?.held ?? []), ...news.filter(isHeld)];
   const others = news.filter((one) => !isHeld(one));
   // An address may be lost before the ring ends. The last meeting is then that of an older loss.
-  const hasParted = held.some(({ code }) => code === "ringChanged");
+  const hasParted = held.some((one) => one.code === "ringChanged" || followsParting(one, recent));
   const apart = hasParted ? listRingsOfPeerApart(name, recent) : null;
   if (apart === null && now < dueAt) return { waiting: { dueAt, held }, news: others };
   const loss = apart?.find(({ fields }) => fields["reason"] === "tokenLost");
@@ -95,6 +95,16 @@ function showsAbsence(event: ClusterEvent, isLoss: boolean, recent: readonly Clu
   return recent.some(
     (one) =>
       one.node === node && isHostPause(one) && Math.abs(atWallMs - one.atWallMs) < AFTER_PAUSE_MS,
+  );
+}
+
+/** A monitor may end only after the nodes have met again, and the other news has been settled. */
+function followsParting({ node, atWallMs }: SubjectNews, recent: readonly ClusterEvent[]): boolean {
+  return recent.some(
+    (one) =>
+      one.node === node &&
+      one.code === "ringChanged" &&
+      Math.abs(atWallMs - one.atWallMs) < AFTER_PAUSE_MS,
   );
 }
 

@@ -267,6 +267,14 @@ suite("news for people", () => {
     assert.deepEqual(node.calls, []);
   });
 
+  test("the same holds for a loss of its address that it logs after they have met", () => {
+    const node = open([MAIL], () => "", { dc: "ip2" });
+    node.happen([...GIVEN_UP, `2020 ip1 ${JOINED}`, LOST_THERE, `2020 ip2 ${JOINED}`], 2020);
+    node.happen(["2030 ip1 leaseLost ip=vip reason=late"], 2030);
+    node.pass(200_000);
+    assert.deepEqual(node.calls, []);
+  });
+
   test("an address that a later pause has cost is news, if the peer has lost nobody", () => {
     const node = open([MAIL], () => "", { dc: "ip2" });
     node.happen([...GIVEN_UP, `2020 ip1 ${JOINED}`, LOST_THERE, `2020 ip2 ${JOINED}`], 3000);
