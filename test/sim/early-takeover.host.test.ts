@@ -131,6 +131,18 @@ suite("an early takeover", () => {
     assert.ok(crashOwner(sim).takenMs < 1600);
   });
 
+  test("a pause that stops the clock of the host that drains puts its reload off", () => {
+    const sim = settleGuests("nothing");
+    const owner = findOwner(sim);
+    const blip = { forMs: 2500, mustSurvive: true };
+    interruptHost(sim, owner, { ...blip, interrupt: INTERRUPTIONS.pause, thenMs: 7500 });
+    const interrupt = INTERRUPTIONS["pause with a stopped clock"];
+    interruptHost(sim, owner, { ...blip, interrupt, thenMs: 10_000 });
+    assert.equal(owner.drains.hasReloaded, false);
+    sim.runMs(2000);
+    assert.equal(owner.drains.hasReloaded, true);
+  });
+
   test("a drain that a long pause of its host has ended is no obstacle", () => {
     const sim = settleGuests("nothing");
     interruptActiveHost(sim, INTERRUPTIONS.pause, { forMs: 2000, mustSurvive: true });
@@ -172,6 +184,14 @@ suite("an early takeover", () => {
 suite("a night with six pauses loses no connection, and sends two mails for each at most", () => {
   for (const seed of [1, 2, 3, 4, 5, 6]) {
     test(`night ${seed}`, () => assert.ok(playNight({ seed, onLine: null }) > 0));
+  }
+
+  for (const [seed, what] of [
+    [105, "a pause stops the clock of the host that drains"],
+    [140, "a monitor misses the address after the hosts have met"],
+    [155, "the owner is back while the standby starts the address"],
+  ] as const) {
+    test(`night ${seed}: ${what}`, () => assert.ok(playNight({ seed, onLine: null }) > 0));
   }
 });
 

@@ -81,6 +81,8 @@ export interface DrainReport {
   readonly poolsReason?: string;
   /** Addresses that the sender has taken over, and whose connections it keeps for a drain. */
   readonly awaitsDrain?: readonly ResourceId[];
+  /** True while the receiver drains and is silent. Its own clock may not show that pause. */
+  readonly isPeerSilent?: boolean;
 }
 
 /** An order of the core about drains. */

@@ -174,6 +174,7 @@ const DRAIN_REPORT = object({
   forwarded: optional(list(object({ resource: TEXT, packets: NUMBER }))),
   poolsReason: optional(TEXT),
   awaitsDrain: optional(TEXTS),
+  isPeerSilent: optional(FLAG),
 });
 
 const HOLDING = object({

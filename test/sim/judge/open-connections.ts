@@ -82,8 +82,6 @@ export class OpenConnections {
     const isDraining = host.drains.draining.has("ip");
     const isNoticed = isDraining ? nowMs - this.#wellAtMs >= NOTICED_MS : this.#isAway(host);
     if (isNoticed) own.backsOffUntilMs = nowMs + BACKOFF_MS;
-    // The limit of docs/develop/ownership.md#an-early-takeover: its own clock shows no pause.
-    if (isDraining && host.clockResumedAtMs === nowMs) own.backsOffUntilMs = 0;
     own.hadReloaded = host.drains.hasReloaded;
     if (isDraining && own.hadReloaded && !hadReloaded && nowMs < own.backsOffUntilMs) {
       return `${host.name} closes them while their clients are backing off`;

@@ -19,6 +19,8 @@ import type { SimulatedProvider } from "./provider.ts";
 /** How long an address is asked for before it is added, at a start and at a repair. */
 export const OWNER_WAIT_MS = 30;
 const OWNER_WAIT_REPAIR_MS = 10;
+/** A start asks this often for an address that the other host has, until it stays unanswered. */
+const RELEASE = { againMs: 50, silences: 10, mostMs: 10_000 } as const;
 /** Least and most time for which the source of a handover waits for its connections. */
 const DRAIN_LEAST_MS = 250;
 export const DRAIN_MOST_MS = 2000;
@@ -124,9 +126,9 @@ export function actOnAddress(call: AddressCall, done: Done): void {
   const isHere = host.active.has(order.resource);
   switch (order.operation) {
     case "start":
-      if (!isHere && call.isOwnedElsewhere(OWNER_WAIT_MS)) done(endOf("in use elsewhere"));
-      else if (!isHere && call.isChangeWaiting()) done(endOf("ended before it was added"));
-      else take(call, later(call, call.path.startMs, done));
+      if (isHere || !call.isOwnedElsewhere(OWNER_WAIT_MS)) add(call, done);
+      else if (host.drains.isForwarding(order.resource)) awaitRelease(call, done);
+      else done(endOf("in use elsewhere"));
       return;
     case "migrate_from":
       migrateFrom(call, done);
@@ -146,6 +148,25 @@ export function actOnAddress(call: AddressCall, done: Done): void {
     default:
       done(endOf(order.operation === "reload" && !isHere ? "not running" : null));
   }
+}
+
+function add(call: AddressCall, done: Done): void {
+  const isHere = call.host.active.has(call.order.resource);
+  if (!isHere && call.isChangeWaiting()) done(endOf("ended before it was added"));
+  else take(call, later(call, call.path.startMs, done));
+}
+
+/** Waits for the other host to let go, as `findLastOwner` does. */
+function awaitRelease(call: AddressCall, done: Done): void {
+  const mostMs = Math.min(RELEASE.mostMs, call.order.timeoutMs / 2);
+  const ask = (waitedMs: number, before: number): void => {
+    const silences = call.isOwnedElsewhere(OWNER_WAIT_MS) ? 0 : before + 1;
+    const nextMs = RELEASE.againMs + (silences > 0 ? OWNER_WAIT_MS : 0);
+    if (call.isAborted() || waitedMs >= mostMs) done(endOf("in use elsewhere"));
+    else if (silences >= RELEASE.silences) add(call, done);
+    else call.life.after(nextMs, () => ask(waitedMs + nextMs, silences));
+  };
+  call.life.after(RELEASE.againMs, () => ask(RELEASE.againMs, 0));
 }
 
 /** Puts a removed address back, if nobody else has it. */

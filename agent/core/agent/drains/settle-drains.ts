@@ -102,9 +102,10 @@ export function acceptDrainPackets(
 export function acceptDrainReport(state: AgentState, told: DrainReport, now: Instant): AgentState {
   const there = { ...told, endsAt: told.endsAt + now };
   const hasEnded = there.draining.length === 0 && state.drains.there.draining.length > 0;
-  return change(noteDrainsBegun(hasEnded ? releaseServers(state) : state, told.draining), {
-    there,
-  });
+  const noted = noteDrainsBegun(hasEnded ? releaseServers(state) : state, told.draining);
+  if (told.isPeerSilent !== true) return change(noted, { there });
+  const draining = state.drains.draining.map((one) => ({ ...one, stalledAt: now }));
+  return change(noted, { there, draining });
 }
 
 /** An operator does not want to wait for the connections. */

@@ -39,6 +39,7 @@ export function drainReportOf(state: AgentState, node: NodeName): DrainReport {
     ...(counts.length > 0 && { forwarded: counts }),
     ...(poolsReason !== undefined && { poolsReason }),
     ...(awaitsDrain.length > 0 && { awaitsDrain }),
+    ...(there.draining.length > 0 && state.arbitration.isProbing && { isPeerSilent: true }),
   };
 }
 
