@@ -190,6 +190,7 @@ suite("a night with six pauses loses no connection, and sends two mails for each
     [105, "a pause stops the clock of the host that drains"],
     [140, "a monitor misses the address after the hosts have met"],
     [155, "the owner is back while the standby starts the address"],
+    [202, "a host whose clock has stood still loses its lease after the hosts have met"],
   ] as const) {
     test(`night ${seed}: ${what}`, () => assert.ok(playNight({ seed, onLine: null }) > 0));
   }

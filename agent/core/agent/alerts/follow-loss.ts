@@ -70,7 +70,10 @@ export function awaitPeerNews(
   const held = [...(before?.held ?? []), ...news.filter(isHeld)];
   const others = news.filter((one) => !isHeld(one));
   // An address may be lost before the ring ends. The last meeting is then that of an older loss.
-  const hasParted = held.some((one) => one.code === "ringChanged" || followsParting(one, recent));
+  // Its loss may also be logged after the nodes have met again, when the other news is settled.
+  const hasParted = held
+    .flatMap((one) => [one, ...listNear(one, recent)])
+    .some(({ code }) => code === "ringChanged");
   const apart = hasParted ? listRingsOfPeerApart(name, recent) : null;
   if (apart === null && now < dueAt) return { waiting: { dueAt, held }, news: others };
   const loss = apart?.find(({ fields }) => fields["reason"] === "tokenLost");
@@ -89,22 +92,23 @@ function isLossOfAddress({ cib }: AgentState, event: ClusterEvent): boolean {
 }
 
 function showsAbsence(event: ClusterEvent, isLoss: boolean, recent: readonly ClusterEvent[]) {
-  const { code, node, atWallMs, fields } = event;
-  const reason = code === "ringChanged" ? (fields["reason"] ?? "") : "";
-  if (!isLoss && reason !== "tokenLost") return GIVEN_UP.includes(reason);
-  return recent.some(
-    (one) =>
-      one.node === node && isHostPause(one) && Math.abs(atWallMs - one.atWallMs) < AFTER_PAUSE_MS,
-  );
+  if (!isLoss && reasonOfRing(event) !== "tokenLost") return isGivenUp(event);
+  // A pause that has stopped the clock leaves no event of its own.
+  return listNear(event, recent).some((one) => isHostPause(one) || (isLoss && isGivenUp(one)));
 }
 
-/** A monitor may end only after the nodes have met again, and the other news has been settled. */
-function followsParting({ node, atWallMs }: SubjectNews, recent: readonly ClusterEvent[]): boolean {
-  return recent.some(
-    (one) =>
-      one.node === node &&
-      one.code === "ringChanged" &&
-      Math.abs(atWallMs - one.atWallMs) < AFTER_PAUSE_MS,
+function isGivenUp(event: ClusterEvent): boolean {
+  return GIVEN_UP.includes(reasonOfRing(event));
+}
+
+function reasonOfRing({ code, fields }: ClusterEvent): string {
+  return code === "ringChanged" ? (fields["reason"] ?? "") : "";
+}
+
+/** The events that the same node has logged at about that time. */
+function listNear(at: Pick<ClusterEvent, "node" | "atWallMs">, recent: readonly ClusterEvent[]) {
+  return recent.filter(
+    ({ node, atWallMs }) => node === at.node && Math.abs(at.atWallMs - atWallMs) < AFTER_PAUSE_MS,
   );
 }
 
