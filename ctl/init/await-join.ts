@@ -27,7 +27,7 @@ import {
 } from "../host/cluster-texts.ts";
 import { startNode } from "../host/own-process.ts";
 import type { Paths } from "../paths.ts";
-import { openSession, type Session } from "../session.ts";
+import type { Session } from "../session.ts";
 import { shareCertbot } from "./adopt-certbot.ts";
 import {
   findClaim,
@@ -317,8 +317,7 @@ export function readAttributes({ nodes, localNode }: ClusterStatus) {
 /** "" removes the attribute. */
 export async function tellPeer(session: Session, { localNode }: ClusterStatus, text: string) {
   const values = { [JOIN_ATTRIBUTE]: text };
-  // This attribute moves nothing, so it needs no forecast, which would run the scheduler.
-  await openSession(session.terminal).withAgent((agent) =>
+  await session.withAgent((agent) =>
     agent.runCommand({ kind: "setTransientAttributes", node: localNode, values }),
   );
 }
