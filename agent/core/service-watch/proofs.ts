@@ -31,6 +31,8 @@ export interface LoggedError {
   /** True if its path has had a success, and if its address has. */
   readonly hasPageWorked: boolean;
   readonly wasServed: boolean;
+  /** True if the last answer to its address was an error at the same path. */
+  readonly isRepeated: boolean;
   /** Other addresses with recent errors in the same part: anywhere, and at pages that worked. */
   readonly othersFailing: number;
   readonly othersFailingAtPages: number;
@@ -44,6 +46,9 @@ export function judgeError(error: LoggedError): ErrorVerdict {
   // A limit refuses only a client that it has just let through. A failing backend refuses any.
   const mayBeLimit = status === 503 && spacingMs > 0;
   if (mayBeLimit && error.admittedMsAgo < spacingMs + LIMITED.moreMs) return "limited";
+  // A bot with a broken URL would turn the few errors that other clients always get into many.
+  const isOfBot = error.isRepeated && !error.wasServed && !hasPageWorked;
+  if (isOfBot && error.areOthersServed) return "unproven";
   const areSeveral =
     othersFailing + 1 >= WITNESSES.addresses || (hasPageWorked && error.othersFailingAtPages > 0);
   // A site may have only one client, such as a proxy in front of it.

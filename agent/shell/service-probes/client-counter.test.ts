@@ -46,6 +46,12 @@ suite("an error in the log", () => {
     ],
     ["of four addresses at new paths", "unproven", ...strangers],
     ["of five", "counts", ...strangers, "2 f /xf 500"],
+    ["that the fifth repeats", "counts", ...strangers, "2 f /xf 500", "3 f /xf 500"],
+    [
+      "that it repeats while others are served",
+      "unproven",
+      ...[...strangers, "2 f /xf 500", "3 a / 200", "4 f /xf 500"],
+    ],
     ["of a client above its limit", "no error", "0 a /login 200", "7 a /login 503"],
     ["of another status there", "counts", "0 a /login 200", "1 a /login 502"],
     ["that no limit explains", "counts", "0 a /login 200", "9 b /login 503", "9 a /login 503"],

@@ -191,7 +191,8 @@ export class ClientCounter {
       : this.#spread.note({ ...request, weight }, this.#clock());
     const status = verdict === "limited" ? TOO_MANY_REQUESTS : logged;
     const isProxied = page?.isPassed === true || page?.group !== undefined;
-    const isOfApplication = isProxied && !isStatic && this.#redirects.isWorkOfPart(part, status);
+    const isCounted = isProxied && !isStatic && verdict !== "unproven";
+    const isOfApplication = isCounted && this.#redirects.isWorkOfPart(part, status);
     const isCheap = isStatic || (isCheapStatus(status) && !isOfApplication);
     if (verdict === "unproven") this.#tally.partOf(part).unproven += weight;
     else this.#tally.add(part, status, weight, isCheap);

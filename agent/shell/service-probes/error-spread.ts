@@ -33,6 +33,8 @@ interface Client {
   turnedAway: number | null;
   /** The checksum of the last page that it has got or cancelled; null: it got another answer. */
   lastPage: number | null;
+  /** The checksum of the path of its last answer, if that was an error. */
+  failedPage: number | null;
   /** The last time at which a rate limit has let it through. */
   admittedAtMs: number;
 }
@@ -61,9 +63,13 @@ export class ErrorSpread {
     const known = request.isStatic ? this.#files : this.#pages;
     const page = checksumOf(request.page);
     if (request.status < 400) this.#noteSuccess(known, page);
-    const verdict = request.status < 500 ? "counts" : this.#judge(request, known.has(page), nowMs);
+    const isError = request.status >= 500;
+    const verdict = isError
+      ? this.#judge(request, { page, hasPageWorked: known.has(page) }, nowMs)
+      : "counts";
     const client = this.#clients.get(request.client) ?? this.#addClient(request.client);
     if (!request.isStatic) client.lastPage = isDelivered(request.status) ? page : null;
+    client.failedPage = isError ? page : null;
     this.#noteClient(client, request, verdict, nowMs);
     return verdict;
   }
@@ -95,7 +101,11 @@ export class ErrorSpread {
     return balance < (wasServed ? -WITNESSES.addresses : 0);
   }
 
-  #judge(request: LoggedRequest, hasPageWorked: boolean, nowMs: number): ErrorVerdict {
+  #judge(
+    request: LoggedRequest,
+    { page, hasPageWorked }: { readonly page: number; readonly hasPageWorked: boolean },
+    nowMs: number,
+  ): ErrorVerdict {
     const { client, part, status, spacingMs, weight } = request;
     if (client === "") return "counts";
     const isRecent = (atMs: number): boolean => nowMs - atMs < WITNESSES.withinMs;
@@ -103,10 +113,11 @@ export class ErrorSpread {
     const others = recent.filter((one) => one.client !== client);
     const first = { client, sinceMs: nowMs, atMs: nowMs, atPageMs: NEVER };
     const own = recent.find((one) => one.client === client) ?? { ...first, client: copy(client) };
-    const { wasServed = false, admittedAtMs = NEVER } = this.#clients.get(client) ?? {};
+    const { wasServed = false, admittedAtMs = NEVER, failedPage } = this.#clients.get(client) ?? {};
     const served = this.#served;
     const verdict = judgeError({
       ...{ status, spacingMs, hasPageWorked, wasServed },
+      isRepeated: failedPage === page,
       // A sample of the log may lack the last request that got through.
       admittedMsAgo: (nowMs - admittedAtMs) / weight,
       othersFailing: others.length,
@@ -144,6 +155,7 @@ export class ErrorSpread {
       wasServed: false,
       turnedAway: 0,
       lastPage: null,
+      failedPage: null,
       admittedAtMs: NEVER,
     };
     this.#clients.set(copy(client), fresh);

@@ -39,6 +39,7 @@ const HEALTHY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
   "closed tabs, and polls that are cancelled in a lull": [914241, 914598],
   "impatient crawlers that a login refuses": [952074],
   "short links that redirect permanently, with a few errors": [1000033, 1000063, 1000087],
+  "a bot with a broken URL beside such links": [1000236, 1000291, 1000321],
 };
 const FAULTY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
   "a certificate in front of a backend that refuses probes": [1103],
