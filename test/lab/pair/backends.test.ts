@@ -285,7 +285,7 @@ for (const server of ["apache", "haproxy"] as const) {
       const readDown = async () =>
         (await must(site.second, "lbctl metrics")).match(/^lb_cluster_backend_down\{.*/gm) ?? [];
       const named = (await readDown()).map((line) =>
-        /:(\d+)",node="(.+)"\} 1$/.exec(line)?.slice(1),
+        /(\d{4})",node="(.+)"\} 1$/.exec(line)?.slice(1),
       );
       assert.deepEqual(named.toSorted(), [
         ["8093", site.first.name],

@@ -205,6 +205,8 @@ suite("pair: mishaps on the page in Cockpit", function () {
   });
 
   test("a long plan is shown whole, before and after its command", async () => {
+    // No rollback goes back behind the first deployment.
+    await must(passive, "lbctl resource deploy --yes");
     await must(passive, `seq -f '# remark %g.' 200 >>${NGINX} && lbctl resource deploy --yes`);
     const name = "Roll webserver's configuration back";
     const assertWhole = async () => {
