@@ -11,6 +11,8 @@ import type { ReportedBackend, ServerBackends } from "../core/model/index.ts";
 const LOOKUP_MAX_MS = 1000;
 /** Terms in a filter of `ss`. With more backends it filters by ports, and then not at all. */
 const TERMS_MAX = 40;
+/** With fewer connections to a backend, their processes are always looked up. */
+const MANY = 500;
 /** Routes and processes that are named for one backend. */
 const NAMED_MAX = 8;
 
@@ -117,9 +119,13 @@ async function listSockets(backends: readonly ReportedBackend[], ipsOf: Addresse
     ({ size }) => size <= TERMS_MAX,
   );
   const filter = [...(terms ?? ["dport > :0"])].join(" or ");
-  const hasAny = filter !== "" && (await listTcpSockets(filter)).length > 0;
+  const found = filter === "" ? [] : await listTcpSockets(filter);
+  // Their processes only serve to excuse idle connections, and finding them is the costly part.
+  const [only, other] = remote;
+  const established = found.filter(({ isEstablished }) => isEstablished).length;
+  const areAllBusy = other === undefined && established >= MANY && (only?.open ?? 0) >= established;
   return [
-    ...(hasAny ? await listTcpSockets(filter, true) : []),
+    ...(found.length === 0 || areAllBusy ? found : await listTcpSockets(filter, true)),
     ...(paths.length > 0 ? await listUnixSockets(paths) : []),
   ];
 }

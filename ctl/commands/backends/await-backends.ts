@@ -8,7 +8,7 @@ import type { Call } from "../call.ts";
 import { type Chosen, isMet } from "./choose-backends.ts";
 import { copiesOn, type HostBackends, readHosts, STATES } from "./read-backends.ts";
 
-const POLL_MS = { first: 200, usual: 1000, longest: 10_000 } as const;
+const POLL_MS = { first: 200, usual: 1000, longest: 30_000 } as const;
 /** A host with many connections gets a pause of this many times its answer. */
 const PAUSE_TIMES = 15;
 /** Long enough for a reload that is under way, or for a takeover. */
