@@ -3,9 +3,9 @@ import { loadavg } from "node:os";
 import { Command, Option } from "commander";
 import { messageOf } from "../../../base/index.ts";
 import { openLab, repositoryRoot } from "../../lab/index.ts";
-import { spreadOf } from "../measure.ts";
 import { COST_PARTS, type CostSettings } from "./cost-parts.ts";
 import { expectPrograms } from "./expect-programs.ts";
+import { Figures } from "./figures.ts";
 import { OLDER_OPTION, unpackRelease } from "./older-release.ts";
 import { wholeNumber } from "./whole-number.ts";
 
@@ -14,9 +14,7 @@ interface Settings extends CostSettings {
   readonly parts: readonly (keyof typeof COST_PARTS)[];
 }
 
-type Figures = ReadonlyMap<string, readonly number[]>;
-
-const WITH_CERTIFICATES: readonly string[] = ["sites", "content", "tenants"];
+const WITH_CERTIFICATES: readonly string[] = ["sites", "content"];
 
 async function main(): Promise<void> {
   const parts = Object.keys(COST_PARTS);
@@ -35,7 +33,6 @@ async function main(): Promise<void> {
       wholeNumber,
       1000,
     )
-    .option("--tenants <n>", "sites of the part tenants", wholeNumber, 50)
     .parse()
     .opts();
   const needsOf = (part: string) => [
@@ -49,9 +46,7 @@ async function main(): Promise<void> {
     const ours = await measure(part, repositoryRoot(), settings);
     const theirs =
       older === null || part === "moves" ? null : await measureOlder(part, older, settings);
-    for (const [name, values] of ours) {
-      console.log(`${part}: ${name}: ${compare(values, theirs?.get(name))}`);
-    }
+    for (const name of ours.keys()) console.log(`${part}: ${name}: ${ours.show(name, theirs)}`);
     console.log(`load of the machine: ${loadavg()[0]?.toFixed(1)}`);
   }
 }
@@ -61,12 +56,10 @@ async function measure(
   programs: string,
   settings: Settings,
 ): Promise<Figures> {
-  const figures = new Map<string, number[]>();
-  const note = (name: string, value: number) =>
-    void figures.set(name, [...(figures.get(name) ?? []), value]);
+  const figures = new Figures();
   const lab = await openLab({ programs });
   try {
-    await COST_PARTS[part]({ lab, settings, note });
+    await COST_PARTS[part]({ lab, settings, note: figures.note });
   } finally {
     await lab.close();
   }
@@ -86,18 +79,6 @@ async function measureOlder(
     process.exitCode = 1;
     return null;
   }
-}
-
-function compare(ours: readonly number[], theirs: readonly number[] | undefined): string {
-  if (theirs === undefined) return show(ours);
-  const ratio = spreadOf(ours).median / spreadOf(theirs).median;
-  return `${show(ours)}, older ${show(theirs)}, ratio ${ratio.toFixed(2)}`;
-}
-
-function show(values: readonly number[]): string {
-  const { min, median, max } = spreadOf(values);
-  const [least, middle, most] = [min, median, max].map((value) => Number(value.toPrecision(3)));
-  return values.length === 1 ? `${middle}` : `${middle} (${least} to ${most})`;
 }
 
 await main().then(

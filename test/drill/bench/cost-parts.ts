@@ -13,7 +13,6 @@ import {
   VIRTUAL_IP,
 } from "../../lab/index.ts";
 import { must, run, statusOf } from "../../lab/pair/pair.ts";
-import { installTenants, tenantFile, tenantRoot } from "../../lab/pair/tenant-site.ts";
 import { connectTo } from "../../lab/pair/watch-status.ts";
 import { buildByInit, groupAddresses, mustShow } from "../cluster.ts";
 import { DrillError } from "../drill-error.ts";
@@ -38,7 +37,6 @@ import { measurePeaks, readLiveHeapMib } from "./program-memory.ts";
 const LIMIT_MS = 120_000;
 /** Time between two moves or crashes, for the announcements and inspections after the first. */
 const REST_MS = 8000;
-const STATUS_CALLS = 40;
 const CONNECTIONS = 20_000;
 const QUIET = { printer: { ...makePrinter("text"), say: () => {} }, timeoutMs: 5 * LIMIT_MS };
 /** Room for the idle connections, and the access log that a real site has. */
@@ -53,7 +51,6 @@ export interface CostSettings {
   readonly warm: number;
   readonly seconds: number;
   readonly moves: number;
-  readonly tenants: number;
 }
 
 interface Bench {
@@ -63,17 +60,7 @@ interface Bench {
   readonly note: (name: string, value: number) => void;
 }
 
-export const COST_PARTS = {
-  setup,
-  idle,
-  connections,
-  addresses,
-  moves,
-  sites,
-  content,
-  files,
-  tenants,
-};
+export const COST_PARTS = { idle, connections, addresses, moves, sites, content, files };
 
 /** With the timing that each release chooses by itself on this machine. */
 async function setup({ lab, note }: Bench): Promise<void> {
@@ -142,37 +129,6 @@ async function files(bench: Bench): Promise<void> {
   }
 }
 
-/** The daily commands on a pair with many tenants, and one address for every 50 of them. */
-async function tenants({ lab, settings, note }: Bench): Promise<void> {
-  const [first, second] = lab.hosts;
-  const time = async (name: string, host: Host, line: string, input = ""): Promise<string> => {
-    const beganAt = monotonicMs();
-    const said = await mustShow(host, line, { ...QUIET, input });
-    note(`${name}, s`, (monotonicMs() - beganAt) / 1000);
-    return said;
-  };
-  await installTenants(lab, settings.tenants);
-  await time("nginx -t", first, "nginx -t");
-  await must(first, "nginx");
-  const init = `lbctl init ${VIRTUAL_IP} --peer 192.168.33.19 --server nginx --profile vm --yes`;
-  const secret = /^lbc\w+:\S+$/m.exec(await time("init", first, init))?.[0];
-  await time("join", second, "lbctl join -", `${secret}\n`);
-  for (let at = 2; at <= settings.tenants / 50; at++)
-    await mustShow(first, `lbctl init 192.168.33.${100 + at} --yes`, QUIET);
-  for (let run = 0; run < settings.runs; run++) {
-    for (const [name, file] of [
-      ["deploy of one line", tenantFile(1)],
-      ["deploy of one page", `${tenantRoot(1)}/1.html`],
-    ] as const) {
-      await pause(REST_MS);
-      await must(first, `echo '# ${run}' >>${file}`);
-      await time(name, first, "lbctl resource deploy webserver --yes");
-    }
-  }
-  await pause(REST_MS);
-  await time("doctor", first, "lbctl doctor || [ $? = 4 ]");
-}
-
 async function waitFor(what: string, holds: () => Promise<boolean>): Promise<void> {
   const endsAt = monotonicMs() + QUIET.timeoutMs;
   while (!(await holds())) {
@@ -184,11 +140,6 @@ async function waitFor(what: string, holds: () => Promise<boolean>): Promise<voi
 async function idle(bench: Bench): Promise<void> {
   await build(bench.lab, []);
   await noteCost(bench);
-  for (let call = 0; call < STATUS_CALLS; call++) {
-    const beganAt = monotonicMs();
-    await must(bench.lab.hosts[0], "lbctl status");
-    bench.note("lbctl status, ms", monotonicMs() - beganAt);
-  }
 }
 
 async function connections(bench: Bench): Promise<void> {
