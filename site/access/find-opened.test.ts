@@ -54,6 +54,12 @@ suite("a command that takes an access rule back", () => {
       assert.deepEqual([hasRule("ip1"), hasRule("ip2")], [true, true]);
     });
 
+    test(`stops for a public page that was rewritten with the rule: ${rules}`, async () => {
+      await deploy(rules, { "www/staff/old": "2" });
+      assert.equal(await rollBack(), "ip1 www/staff/old");
+      assert.equal(await rollBack({ withContent: true }), 0);
+    });
+
     test(`goes on if all files were public before: ${rules}`, async () => {
       await put("ip2", { "www/staff/upload": "1" });
       await deploy(rules);
@@ -93,14 +99,6 @@ suite("a command that takes an access rule back", () => {
     const [from, to] = [pair.site.at("home/reports"), pair.site.at("www/staff/reports")];
     pair.on("ip1", () => renameSync(from, to));
     assert.equal(await rollBack(), "ip1 www/staff/reports/a");
-  });
-
-  test("stops for a public page that was rewritten with a login, not with a denial", async () => {
-    await deploy(DENIAL, { "www/staff/old": "2" });
-    assert.equal(await rollBack(), 0);
-    await deploy(LOGIN, { "www/staff/old": "3" });
-    assert.equal(await rollBack(), "ip1 www/staff/old");
-    assert.equal(await rollBack({ withContent: true }), 0);
   });
 
   test("of several deployments, only those with the rule count", async () => {

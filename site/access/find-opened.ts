@@ -33,8 +33,6 @@ interface Closed extends WalkedFile {
   readonly wanted: readonly Way[];
   /** False: no site has had it at all, so there is no rule that goes. */
   hasRule: boolean;
-  /** True: in the earliest of these states nobody got it, not even with a login. */
-  isDenied: boolean;
   /** True: a deployment has brought this version during one of these states. */
   isCarried: boolean;
 }
@@ -90,7 +88,7 @@ function listClosed(given: GoingBack, next: ServedFiles, present: readonly Serve
     const wanted = next.listWays(file);
     const state = present.find((one) => !isAsOpen(view(one.listWays(file)), view(wanted)));
     if (state === undefined) return;
-    closed.push({ ...file, wanted, ...describeRule(state, file), isCarried: false });
+    closed.push({ ...file, wanted, hasRule: hasRuleFor(state, file), isCarried: false });
   });
   return closed;
 }
@@ -105,12 +103,8 @@ function isAbove(path: string, root: string): boolean {
   return isWithin(root, path.replace(/\/\.[^/]*$/, ""));
 }
 
-function describeRule(state: ServedFiles, file: WalkedFile): Pick<Closed, "hasRule" | "isDenied"> {
-  const ways = state.listWays(file);
-  return {
-    hasRule: ways.length > 0 || state.isNarrowerThan(file.root),
-    isDenied: ways.every(({ keepsOut }) => keepsOut === "all"),
-  };
+function hasRuleFor(state: ServedFiles, file: WalkedFile): boolean {
+  return state.listWays(file).length > 0 || state.isNarrowerThan(file.root);
 }
 
 /**
@@ -129,17 +123,15 @@ function judgeStep(
       opened.push(file);
       continue;
     }
-    const { hasRule, isDenied } = describeRule(earlier, file);
+    const hasRule = file.hasRule || hasRuleFor(earlier, file);
     const isCarried = file.isCarried || carried.has(file.real);
-    closed.push({ ...file, hasRule: file.hasRule || hasRule, isDenied, isCarried });
+    closed.push({ ...file, hasRule, isCarried });
   }
   const closedAtMs = findClosingTime(step, later);
-  const hidden = opened.filter((file) => {
-    const { from, to } = carried.get(file.real) ?? {};
-    // A rule that lets nobody in, over a page that was public, is not there to keep a secret.
-    const isPublicPage = file.isDenied && from && to?.content === readDigest(file.real);
-    return file.isCarried || (!isPublicPage && (Boolean(to) || file.changedAtMs >= closedAtMs));
-  });
+  const hidden = opened.filter(
+    ({ real, isCarried, changedAtMs }) =>
+      isCarried || Boolean(carried.get(real)?.to) || changedAtMs >= closedAtMs,
+  );
   return { closed, hidden };
 }
 
