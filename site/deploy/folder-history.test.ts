@@ -59,6 +59,33 @@ suite("a folder and the edits on the hosts", () => {
     }
   }
 
+  for (const isBrought of [false, true]) {
+    const page = isBrought ? "a later folder has brought" : "no folder has brought";
+    /** Leaves ip2 behind, with a revision that lacks the page. */
+    const restoreEarlier = async (): Promise<void> => {
+      const { text } = site.pair.backUp("ip2");
+      site.write({ "www/index": "2" });
+      if (isBrought) await site.pass();
+      else await site.deployByHand({ "www/index": "2" });
+      site.pair.restore("ip2", text);
+      site.write({ "www/index": "3" });
+    };
+
+    test(`a restored host's edit of a page that ${page} stops it`, async () => {
+      await restoreEarlier();
+      site.pair.put("ip2", { "www/index": "by hand" });
+      const { stop } = await site.deploy();
+      assert.deepEqual([stop?.code, stop?.node], ["folderEdit", "ip2"]);
+    });
+
+    test(`a restored host's former version of a page that ${page} is no edit`, async () => {
+      await restoreEarlier();
+      site.pair.put("ip2", { "www/index": "1" });
+      await site.pass();
+      assert.deepEqual(site.read(["www/index"]), ["3"]);
+    });
+  }
+
   test("a file may have more than the edit, but not less", async () => {
     await site.pass();
     await site.deployByHand({ "conf/users": WITHOUT_BOB });

@@ -9,12 +9,14 @@ import {
   isContent,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
+import { groupBy } from "../../base/index.ts";
 import { openContentChanges } from "../../migrations/index.ts";
 import { keepRenewals, listWay } from "../certificates/renewals.ts";
 import { lstatOf } from "../files/real-paths.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { type ClosedFile, type HandedFile, listClosed } from "../plan/choose-access.ts";
 import { isSameVersion, type PathHistory } from "../plan/folder-edits.ts";
+import { fillGaps } from "../plan/hand-in.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
 
@@ -111,6 +113,44 @@ export function listRemovedClosed(
   });
 }
 
+/** The files of a host that folders have handed in, and the pair's present versions of them. */
+interface HandedIn {
+  readonly files: readonly FileEntry[];
+  readonly present: readonly FileEntry[];
+  readonly revisions: readonly Revision[];
+}
+
+/**
+ * The revision of a host that is behind lacks the files that later folders have handed in. Adds
+ * their bases: a version that the pair has had since is no edit, and any other is one.
+ */
+export function completeBase(
+  store: RevisionStore,
+  base: Revision,
+  recorded: readonly FileEntry[],
+  { files, present, revisions }: HandedIn,
+): readonly FileEntry[] {
+  if (files.length === 0) return recorded;
+  const later = revisions.filter(({ number }) => number > base.number);
+  const stored = later.flatMap((revision) => [
+    ...(store.has(revision.files) ? store.readFiles(revision.files) : []),
+    ...listReplaced(store, revision),
+  ]);
+  const [versions, current] = [groupBy(stored, ({ path }) => path), byPath(present)];
+  const bases = files.map((one) => {
+    const wasHad = versions.get(one.path)?.some((version) => isSameVersion(version, one));
+    return wasHad || one.kind === "folder" ? one : (current.get(one.path) ?? one);
+  });
+  return fillGaps(recorded, bases);
+}
+
+/** The former versions of the content that a deployment has changed. */
+function listReplaced(store: RevisionStore, { content, pages }: Revision): readonly FileEntry[] {
+  const patch = content || pages;
+  if (!patch || !store.has(patch)) return [];
+  return store.open(patch, openContentChanges).flatMap(({ from }) => from ?? []);
+}
+
 /** The versions of each path in these revisions, back to its last change by a folder. */
 function listFormerVersions(
   store: RevisionStore,
@@ -131,11 +171,8 @@ function listFormerVersions(
       if (ofFolder && !isSameVersion(ofFolder.get(path), files.get(path))) open.delete(path);
       else add(files.get(path));
     }
-    const patch = revision.restores === 0 && (revision.content || revision.pages);
-    for (const { path, from } of patch && store.has(patch)
-      ? store.open(patch, openContentChanges)
-      : [])
-      if (open.has(path)) add(from);
+    for (const former of revision.restores === 0 ? listReplaced(store, revision) : [])
+      if (open.has(former.path)) add(former);
     ofFolder = revision.isFromFolder ? files : null;
   }
   return versions;

@@ -48,7 +48,7 @@ import {
   type Survey,
   serverOf,
 } from "./deploy-host.ts";
-import { listLineage, readHistories } from "./folder-history.ts";
+import { completeBase, listLineage, readHistories } from "./folder-history.ts";
 import {
   applyFolder,
   completeRestored,
@@ -78,7 +78,7 @@ export async function surveyHosts(
   layout: ContentLayout,
 ) {
   const { current, restored } = known;
-  const { store } = host;
+  const [{ store }, revisions] = [host, joinRevisions(known.lists)];
   const server = await serverOf(host, request.resource);
   const scope = await server.readScope(layout);
   const { readAll, singlesOf } = openRevisionReader(store, scope);
@@ -100,23 +100,25 @@ export async function surveyHosts(
     await fetchRevertedRecord(host, request.resource, known),
   );
   const recorded = byPath(withoutContent(current));
+  const [other, own] = known.lists.map(({ inForce }) => inForce === (current?.number ?? 0));
   // Files outside of the server's folders become part of the revisions when they are handed in.
-  const untracked = pickWithFolders(sides.there, named);
+  const untracked = pickWithFolders(other ? sides.there : sides.here, named);
   const withUntracked = (one: Revision) => fillGaps(withoutContent(one), untracked);
   const deployed = current ? withUntracked(current) : [];
   const chosen = await chooseWanted(host, known, {
     ...{ ...sides, own: here, scope, common, deployed, singles, named, folder, brought },
     restored: withoutContent(restored),
   });
-  const { gone } = chosen;
+  const { gone, renewals } = chosen;
   const owned = await findOwned(host, [here, there], (one) =>
     listChanges(readAll(one.files), chosen.files, gone),
   );
   const source = staged?.source ?? (await server.readSource());
   const bases = listBases(known);
   for (const one of bases) await fetchRevision(host, one?.files ?? "");
-  const [ofOther, ofOwn] = bases.map((one) => one && withUntracked(one));
-  const [other, own] = known.lists.map(({ inForce }) => inForce === (current?.number ?? 0));
+  const handed = { revisions, files: pickWithFolders(sides.there, named), present: deployed };
+  const ofOther = bases[0] && completeBase(store, bases[0], withoutContent(bases[0]), handed);
+  const ofOwn = bases[1] && withUntracked(bases[1]);
   const hosts = {
     here: describeHost(here, sides.here, own === true, ofOwn),
     there: describeHost(there, sides.there, other === true, ofOther),
@@ -136,7 +138,7 @@ export async function surveyHosts(
     ...{ ...hosts, texts: listTexts(source), isHandedIn: staged !== null },
     untracked: named.filter((path) => current !== undefined && !recorded.has(path)),
     ...(folder && { histories: readHistories(store, folder, { scope, recorded, ...compared }) }),
-    ...{ revisions: joinRevisions(known.lists), current, restored, gone, removed, isDeployed },
+    ...{ revisions, current, restored, gone, removed, isDeployed },
     ...{ deployed: renewed.files, wanted: chosen.files, renewed: chosen.settled },
     readText: (entry) =>
       entry.kind === "file" && store.has(entry.content)
@@ -144,7 +146,6 @@ export async function surveyHosts(
         : "",
     published: [],
   };
-  const { renewals } = chosen;
   // Both hosts have got the renewals, also if no comparison has seen that yet.
   const shared = applyChanges(common, diffContent(byPath(deployed), byPath(renewed.files)));
   const found = { pair, renewals, server, source, scope, here, there, folder, brought, begun };
