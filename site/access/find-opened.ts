@@ -82,13 +82,21 @@ function listClosed(given: GoingBack, next: ServedFiles, present: readonly Serve
   const closed: Closed[] = [];
   const view = (ways: readonly Way[]) => (given.isEdit ? ways.map(withoutWording) : ways);
   const changed = new Set(roots.map(({ site }) => site));
+  // A link may return to a release that no state on record serves, and that the rules would close.
+  const links = given.changes.filter(({ to }) => to?.kind === "link");
+  const relinked = links.length > 0 && roots.length > 0 ? new ServedFiles(given, links) : null;
+  const isClosedBehindLink = (file: WalkedFile, wanted: readonly Way[]): boolean => {
+    const ways = relinked?.listWays(file) ?? [];
+    return ways.length > 0 && !isAsOpen(view(ways), view(wanted));
+  };
   walkRoots(roots, next.view, (file) => {
     if (present.every((one) => one.isPublic(file)) || given.wasServed?.(file)) return;
     if (next.isClosedIn(changed, file)) return;
     const wanted = next.listWays(file);
     const state = present.find((one) => !isAsOpen(view(one.listWays(file)), view(wanted)));
     if (state === undefined) return;
-    closed.push({ ...file, wanted, hasRule: hasRuleFor(state, file), isCarried: false });
+    const hasRule = hasRuleFor(state, file) || isClosedBehindLink(file, wanted);
+    closed.push({ ...file, wanted, hasRule, isCarried: false });
   });
   return closed;
 }

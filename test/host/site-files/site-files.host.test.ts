@@ -6,7 +6,7 @@ import { parseSeeds, SeedSearch } from "./search-seeds.ts";
 const FIXED =
   "1-40,47,75,79,208,329,100035,300080,701619,830042,830643,831281,831439,840080,840245," +
   "1000000002,1000000006,1000000007,1000000009,1500000022,1500000035,1500000068," +
-  "1600000149,1600000170,1700000592,1800000957,1900000076,1900000658";
+  "1600000149,1600000170,1700000592,1800000957,1900000076,1900000658,1950000130";
 /** What the fixed seeds have to reach, so that no property holds for lack of cases. */
 const REACHED = [
   ...["a page arrives", "a rollback goes back", "a way back is taken", "a backup is restored"],
