@@ -298,6 +298,39 @@ suite("the backends of a real httpd", function () {
     );
   });
 
+  for (const [name, rules, isRoute] of [
+    ["in the target", `RewriteRule ^/(page) http://\${apps:$1}/ [P]`, true],
+    ["in a condition", `RewriteCond \${apps:$1} (.+)\nRewriteRule ^/(page) http://%1/ [P]`, true],
+    [
+      "for a variable",
+      `RewriteRule ^/(page) - [E=to:\${apps:$1}]\nRewriteRule ^ http://%{ENV:to}/ [P]`,
+      true,
+    ],
+    [
+      "in an earlier rule",
+      `RewriteRule ^/(page) /to/\${apps:$1}\nRewriteRule ^/to/(.*) http://$1/ [P]`,
+      true,
+    ],
+    [
+      "for the path",
+      `RewriteCond \${apps:$1} (.+)\nRewriteRule ^/(page) balancer://shop/%1 [P]`,
+      false,
+    ],
+  ] as const) {
+    test(`a map that is looked up ${name} is ${isRoute ? "a" : "no"} route`, async () => {
+      const map = join(folder, "apps.txt");
+      writeFileSync(map, `page 127.0.0.1:${a}\n`);
+      await start(`${pool()}RewriteEngine On\nRewriteMap apps txt:${map}\n${rules}\n`);
+      await order(nameOf(a), "maint");
+      const { routes = [] } = (await listBackends(context())) ?? assert.fail();
+      assert.equal(await served(), isRoute ? "a" : "b");
+      assert.deepEqual(
+        routes.map(({ port, text }) => `${port} ${text.split(" ")[0]}`),
+        isRoute ? [`${a} RewriteMap`] : [],
+      );
+    });
+  }
+
   for (const change of ["w_lf=7", "w_wr=other", "w_ls=1"]) {
     test(`a reload is warned of only after a change in the manager: ${change}`, async () => {
       const manager = '<Location /m>\nProxyPass "!"\nSetHandler balancer-manager\n</Location>\n';

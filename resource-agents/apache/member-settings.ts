@@ -100,12 +100,13 @@ export function listRoutes(lines: readonly Directive[], root: string): readonly 
     return shown === undefined || target === undefined ? [] : [{ line, shown, target }];
   });
   const targets = passing.map(({ target }) => target).join(" ");
+  // A condition, an earlier rule or a variable can carry the value of any map to such a target.
+  const takesAnyMap = passing.some(({ target }) => COMPUTED_HOST.test(target));
   const maps = lines.flatMap((line) => {
     const [name, source = ""] = line.args;
     const file = /^(?:txt|rnd):(.*)/.exec(source)?.[1];
-    if (line.name !== "rewritemap" || file === undefined || !targets.includes(`\${${name}:`)) {
-      return [];
-    }
+    if (line.name !== "rewritemap" || file === undefined) return [];
+    if (!takesAnyMap && !targets.includes(`\${${name}:`)) return [];
     return [...readText(resolve(root, file)).matchAll(/^[^\s#]\S*[ \t]+(\S+)/gm)].map(
       ([, target = ""]) => ({ line, shown: "RewriteMap", target }),
     );
@@ -124,6 +125,9 @@ export function listRoutes(lines: readonly Directive[], root: string): readonly 
       : findTargets(target).map((one) => ({ ...one, text: `${shown} at ${line.place}` })),
   );
 }
+
+/** A target whose host begins with a back-reference or a variable. */
+const COMPUTED_HOST = /^(?:proxy:)?(?!balancer:)(?:\w+:\/\/)?(?:[%$]\d|%\{ENV:|\$\{\w+\})/i;
 
 const PASSING = new Map(
   ["ProxyPass", "ProxyPassMatch", "ProxyRemote", "ProxyRemoteMatch", "SetHandler"].map((name) => [
