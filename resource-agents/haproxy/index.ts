@@ -3,6 +3,7 @@
 import { withSources } from "../../base/index.ts";
 import type { ResourceAgent } from "../contract.ts";
 import { masterAgent } from "../server-process/master-agent.ts";
+import { testUnlessJustPassed } from "../server-process/passed-tests.ts";
 import { HAPROXY_RESTART } from "../server-process/restart-rules.ts";
 import { HAPROXY_BACKENDS, listServers } from "./backends.ts";
 import { checkHaproxyReadiness, findHaproxyNeeds, listHaproxyCompared } from "./check-readiness.ts";
@@ -22,7 +23,7 @@ import {
   testHaproxyConfig,
 } from "./server.ts";
 import { HAPROXY_METADATA, neededFiles, readHaproxySettings } from "./settings.ts";
-import { listHaproxyPaths } from "./site-paths.ts";
+import { listHaproxyPaths, listLoadedPaths } from "./site-paths.ts";
 
 const SERVER = masterAgent({
   name: "haproxy",
@@ -39,7 +40,12 @@ const SERVER = masterAgent({
   findUnit: findFittingUnit,
   filesOf: ({ settings }) => ({ pidFile: settings.pidFile, errorLog: null }), // It logs to syslog.
   prepareStart,
-  testConfig: testHaproxyConfig,
+  testConfig: (server, isRepeat = false) =>
+    testUnlessJustPassed(
+      { ...server.context, isRepeat },
+      listLoadedPaths(server.config, server.settings),
+      () => testHaproxyConfig(server),
+    ),
   explainOutput,
   explainListening,
   explainServing,
