@@ -167,6 +167,8 @@ export interface Plan {
   };
   /** Present if the server has a `probe_command`. `hadOutput`: before the change. */
   readonly probe?: { readonly hadOutput: boolean };
+  /** The nodes that have passed their tests with the new files, if nobody was asked since. */
+  readonly tested?: readonly string[];
   /** The sites whose pages are not compared, because only the content of others changes. */
   readonly untouched?: readonly string[];
   /**

@@ -118,9 +118,8 @@ export async function put(context: StepContext): Promise<readonly LeftPath[]> {
   const { isUntested, files } = ownPart(context);
   // A reload tests the configuration itself, which is enough if that has not changed.
   const isChanged = files !== plan.revision.files;
-  // So it is if the plan has tested a folder on this host a moment ago.
-  const isStaged = plan.wish.from !== undefined && plan.wish.isAgreed === true && isChanged;
-  if (isStaged && !plan.needsRestart) note("tested");
+  // So it is if the plan has tested it on this host a moment ago.
+  if (plan.tested?.includes(host.node) && !plan.needsRestart) note("tested");
   else if (!isUntested || isChanged || plan.needsRestart) {
     const problem = await (await serverOf(host, plan.resource)).test(true);
     if (problem !== "") throw new Stopped("testFailed", problem);

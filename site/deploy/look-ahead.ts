@@ -123,7 +123,8 @@ export async function tryAhead(host: Host, plan: Plan, begun: readonly BegunTest
   const isStrict = wish.from !== undefined;
   const isNew = revision.restores === 0 && revision.files !== plan.inForce;
   const added = isNew ? chooseBackends([there], here, "new") : [];
-  const test = async ({ node, files: from, problem, isUntested }: PlannedHost) => {
+  const tested: string[] = [];
+  const test = async ({ node, files: from, problem, isUntested, pid }: PlannedHost) => {
     // The leader has tested these files, and the first step repeats that on a host without clients.
     const isRepeated = isUntested && isNew && node === plan.first && plan.wish.isAgreed;
     if (isRepeated && !isStrict) return [];
@@ -142,9 +143,10 @@ export async function tryAhead(host: Host, plan: Plan, begun: readonly BegunTest
       from === staged.to ? problem : ((await early?.problem) ?? (await ask(host, node, staged)));
     if (found === null && isStrict) return [refuseUnstaged(node)];
     // The test may miss content that is yet to come. It is repeated with all files in place.
-    return found && (isStrict || !content.nodes.includes(node))
-      ? [new Stopped("testFailed", found, { node })]
-      : [];
+    if (!isStrict && content.nodes.includes(node)) return [];
+    const hasRun = from !== staged.to || !isUntested;
+    if (found === "" && hasRun && pid !== 0 && wish.isAgreed) tested.push(node);
+    return found ? [new Stopped("testFailed", found, { node })] : [];
   };
   // The steps repeat the probes and the test, and a first copy changes no host that has clients.
   const isBrief = plan.sparesLeader === true && wish.isAgreed === true && !isStrict;
@@ -159,6 +161,7 @@ export async function tryAhead(host: Host, plan: Plan, begun: readonly BegunTest
     unseen: [...unseen, ...listUntried(added)],
     down: down.flat().filter(({ subject }) => !known.has(subject)),
     failed: failed.flat()[0],
+    tested,
   };
 }
 

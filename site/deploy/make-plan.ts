@@ -136,7 +136,7 @@ export async function makePlan(given: Host, request: DeployRequest) {
     ...(found.pair.isHandedIn && { handedIn: describeHandedIn(found) }),
   };
   const unread = stale.flatMap((one) => one.unread.paths.map((path) => ({ node: one.node, path })));
-  const { objections, unseen, newRoots } = await check(host, plan, {
+  const { objections, unseen, newRoots, tested } = await check(host, plan, {
     ...found,
     unread,
     sharedRoots,
@@ -152,7 +152,7 @@ export async function makePlan(given: Host, request: DeployRequest) {
     unread: isEqual ? unread.slice(0, NAMED_MAX) : [],
     ...{ unseen, ...remarks },
   };
-  return { kind: "plan", plan, shown, objections } as const;
+  return { kind: "plan", plan: { ...plan, tested }, shown, objections } as const;
 }
 
 type Found = Awaited<ReturnType<typeof readSites>>;
@@ -582,7 +582,7 @@ async function check(
   const stops = read.filter(({ code }) => newRoots.length === 0 || code !== "lacksFile");
   refuse(stops);
   refuseConflicts(given);
-  const [opening, { unseen, down, failed }] = await Promise.all([
+  const [opening, { unseen, down, failed, tested }] = await Promise.all([
     findOpening(host, plan, { ...given, staying: given.site.content.pages }),
     tryAhead(host, plan, given.begun),
   ]);
@@ -591,7 +591,8 @@ async function check(
   refuse(down);
   // The test may miss the new roots. It is repeated once they are included.
   if (failed !== undefined && newRoots.length === 0) throw failed;
-  return { objections: [...stops, ...down], unseen, newRoots: [...newRoots, ...given.sharedRoots] };
+  const objections = [...stops, ...down];
+  return { objections, unseen, tested, newRoots: [...newRoots, ...given.sharedRoots] };
 }
 
 /** A rollback brings files that have served, and so does a first copy of loaded ones. */

@@ -84,6 +84,9 @@ export class DeployingPair extends SitePair {
   isPeerAway = false;
   /** The result of each host's test of files that are not in place. Null: it cannot stage them. */
   readonly stagedOn: Record<Node, string | null> = { ip1: "", ip2: "" };
+  /** The process of both servers, and the hosts that have tested files after putting them. */
+  pid = 0;
+  readonly testedInPlace: Node[] = [];
   readonly #deployers = { ip1: this.#openHost("ip1"), ip2: this.#openHost("ip2") };
 
   constructor(parent?: string) {
@@ -245,9 +248,12 @@ export class DeployingPair extends SitePair {
       readServed: async () => ({ listeners: [], groups: [], logs: [] }),
       readNeeds: async () => null,
       findUnread: async () => ({ paths: [], needsRestart: false }),
-      findPid: async () => 0,
+      findPid: async () => this.pid,
       needsRestart: () => false,
-      test: async () => "",
+      test: async () => {
+        this.testedInPlace.push(node);
+        return "";
+      },
       testDuring: async (work: () => Promise<unknown>) => ["", await work()],
     };
     let calls: Promise<unknown> = Promise.resolve();
